@@ -10,6 +10,7 @@ pub mod leader_shutdown;
 pub mod managed;
 pub mod members;
 pub mod memory_group;
+pub mod peer_tls;
 pub mod raft;
 pub mod raft_faults;
 pub mod slow_disk;

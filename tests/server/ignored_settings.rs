@@ -99,6 +99,18 @@ fn no_port_beyond_loopback_bypasses_the_credentials() {
 }
 
 #[test]
+fn managed_server_with_tls_must_be_listed_with_it() {
+    let listed = |url| {
+        format!(
+            "{PEER_TLS} --cluster-size=1 --initial-advertise-peer-urls={url} \
+             --initial-cluster=default={url}"
+        )
+    };
+    assert_refused(&listed("http://10.0.0.1:2"), "use https in all peer URLs");
+    assert_eq!(refusal(&listed("https://10.0.0.1:2")), None);
+}
+
+#[test]
 fn variable_that_is_meant_as_a_setting_is_not_ignored() {
     for (words, advice) in [
         ("KVTOOL_DATADIR=secret", "use KVTOOL_DATA_DIR"),

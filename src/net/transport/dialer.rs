@@ -42,6 +42,14 @@ const HTTPS_PORT: u16 = 443;
 const LOCAL_URL: &str = "http://localhost";
 const LOCAL_TLS_URL: &str = "https://localhost";
 
+/// Returns the URL of the same address with TLS. All else keeps its spelling.
+pub(crate) fn with_tls(url: &str) -> String {
+    match url.split_once(':') {
+        Some((scheme @ ("http" | "unix"), rest)) => format!("{scheme}s:{rest}"),
+        _ => url.to_owned(),
+    }
+}
+
 /// Settings for connecting to other servers.
 #[derive(Debug, Clone, Default)]
 pub struct Dialer {
@@ -159,6 +167,11 @@ impl Dialer {
             trust: Trust::Anyone,
             ..Self::default()
         }
+    }
+
+    /// Returns whether it can connect to URLs with TLS.
+    pub(crate) fn has_tls(&self) -> bool {
+        !matches!(self.trust, Trust::Unconfigured)
     }
 
     /// Sets the source address of outgoing connections.

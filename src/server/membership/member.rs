@@ -10,7 +10,7 @@
 //! A member that has lost its data must not start under its old ID, because it has forgotten its
 //! votes. The first two ways therefore ask the peers whether that ID has started before.
 
-use super::peer_urls;
+use super::{peer_tls, peer_urls};
 use crate::error::{Error, UsageError};
 use crate::net::tls;
 use crate::net::transport::acceptor::Acceptor;
@@ -157,6 +157,7 @@ pub(super) async fn start(
         }
     });
 
+    peer_tls::start_update(config, &raft);
     let port = PeerPort::open(peer_ports, &raft, &network, traffic);
     Ok((raft, port))
 }

@@ -319,6 +319,11 @@ impl ClusterConfig {
         })
     }
 
+    /// Returns whether the member has peer ports, and none of them accepts a plain connection.
+    pub(crate) fn listens_only_with_tls(&self) -> bool {
+        !self.listen.is_empty() && self.listen.iter().all(|url| url.tls)
+    }
+
     /// Fails unless `initial` lists the member `name` at the addresses that it advertises.
     pub(crate) async fn check_listed(&self, name: &str) -> Result<(), UsageError> {
         let Some(unlisted) = &self.unlisted else {

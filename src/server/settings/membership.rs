@@ -5,6 +5,7 @@ use super::table::*;
 use super::{Backend, ClusterConfig, HostUrl, Layers, Settings};
 use crate::error::UsageError;
 use crate::files::text;
+use crate::net::transport::dialer::with_tls;
 use crate::store::raft::{Member, Members};
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -21,9 +22,11 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// Returns whether `member` was added at this server's address.
+    /// Returns whether `member` was added at this server's address, with or without TLS. While
+    /// the servers move to TLS one by one, their lists and the membership differ in that.
     pub(crate) fn hosts(&self, member: &Member) -> bool {
-        member.peer_urls.iter().any(|url| self.urls.contains(url))
+        let is_own = |url: &String| self.urls.iter().any(|own| with_tls(own) == with_tls(url));
+        member.peer_urls.iter().any(is_own)
     }
 
     pub(crate) fn member_in<'a>(&self, cluster: &'a Members) -> Option<&'a Member> {
@@ -89,6 +92,16 @@ impl Membership {
         let (Backend::Raft(_), Some(config)) = (&settings.backend, &settings.cluster) else {
             return Err(size.refuse("requires --store raft"));
         };
+
+        // The servers find each other at the listed URLs, and not at those in the membership.
+        let own_urls = config.initial.get(&settings.options.name);
+        let is_listed_plain = own_urls.is_some_and(|urls| urls.iter().all(|url| !url.tls));
+        if is_listed_plain && config.listens_only_with_tls() {
+            return Err(layers.get(INITIAL_CLUSTER).refuse(
+                "this server is listed without TLS, which its peer port requires: use https in all \
+                 peer URLs",
+            ));
+        }
 
         // The order in `--initial-cluster` decides which servers are members, but the parsed list
         // is sorted by name. Restore the order from the text.

@@ -120,8 +120,8 @@ fn open_peer_port(layers: &Layers, settings: &Settings) -> Option<UsageError> {
     let open = cluster.listen.iter().find(is_open)?;
     Some(demand.refuse(format!(
         "anyone who can reach the peer port {open} could read and write all keys without \
-         credentials: use https and --peer-trusted-ca-file there, or add \
-         --peer-allow-unauthenticated if the network lets only the members connect"
+         credentials: use https in all peer URLs and add --peer-trusted-ca-file, on every member, \
+         or add --peer-allow-unauthenticated if the network lets only the members connect"
     )))
 }
 
