@@ -510,3 +510,33 @@ async fn list_of_several_members_is_refused_only_if_the_member_was_always_alone(
     server.kill();
     assert!(start(&both).1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn member_that_was_restored_alone_serves_unless_a_listed_one_does() {
+    let directory = tempfile::tempdir().unwrap();
+    let snapshot = directory.path().join("snapshot.db");
+    let source = Server::start(&Program::Kvtool, directory.path(), &[]);
+    let mut save = support::kvtool();
+    save.args(["snapshot", "save", "--endpoints", &source.endpoint()]);
+    assert!(save.arg(&snapshot).output().unwrap().status.success());
+
+    let mut cluster = support::raft_cluster::RaftCluster::new(3, &[]);
+    for (number, serves) in [(0, true), (1, false)] {
+        let mut restore = support::kvtool();
+        restore.args(["snapshot", "restore"]).arg(&snapshot);
+        restore.arg("--data-dir").arg(cluster.directory(number));
+        assert!(restore.output().unwrap().status.success());
+
+        cluster.start(number);
+        let server = cluster.server(number);
+        let is_ready = server.wait_for_log("ready to serve client requests");
+        assert_eq!(is_ready, serves, "{}", server.log());
+    }
+
+    let refused = cluster.server(1);
+    assert_eq!(refused.wait_exit().code(), Some(2));
+    assert_eq!(
+        refused.logged("restore it on each with --initial-cluster"),
+        1
+    );
+}

@@ -11,11 +11,13 @@
 //! votes. The first two ways therefore ask the peers whether that ID has started before.
 
 use super::{peer_tls, peer_urls};
+use crate::advice::Advice;
+use crate::advice::procedures::replace_member;
 use crate::error::{Error, UsageError};
 use crate::net::tls;
 use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::dialer::Dialer;
-use crate::peer::raft::{Network, PeerPort, Traffic, describe};
+use crate::peer::raft::{Described, Network, PeerPort, Traffic, describe};
 use crate::server::listeners::texts;
 use crate::server::settings::{ClusterConfig, HostUrl, InitialMembers};
 use crate::store::local::BlockCache;
@@ -28,6 +30,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::timeout;
 
 /// Opens the member's data directory and starts serving its peer ports.
 pub(in crate::server) async fn open(
@@ -164,25 +167,67 @@ pub(super) async fn start(
 
 /// Fails if `--initial-cluster` lists several members, but this one has never had a peer. Each of the
 /// listed servers may then be a cluster of its own. A member whose peers were removed, by a command or
-/// by force, may keep its old list.
+/// by force, may keep its old list. So may a restored one, unless a listed server is in another
+/// working cluster.
 ///
 /// The member must have applied its log, because the peers may have been added just before a crash.
-pub(in crate::server) fn check_not_alone(
+pub(in crate::server) async fn check_not_alone(
     config: &ClusterConfig,
     raft: &Raft,
+    is_restored: bool,
 ) -> Result<(), UsageError> {
     let cluster = raft.members().borrow().clone();
     let was_always_alone = cluster.members.keys().eq([&raft.id()]) && cluster.removed.is_empty();
-    if config.initial.len() > 1 && was_always_alone {
+    if config.initial.len() <= 1 || !was_always_alone {
+        return Ok(());
+    }
+    if !is_restored {
         return Err(UsageError::new(format!(
-            "--initial-cluster lists {} members, but the data directory was first started or \
-             restored as a single-member cluster. To keep its data, start without \
+            "--initial-cluster lists {} members, but the data directory was first started as a \
+             single-member cluster. To keep its data, start without \
              --initial-cluster, and add the others with `kvtool member add` and empty data \
              directories. To start a new cluster, move the data directory aside on every member",
             config.initial.len()
         )));
     }
-    Ok(())
+
+    let Some(url) = find_other_cluster(config, cluster.cluster_id, raft.id()).await else {
+        return Ok(());
+    };
+    let advice = Advice::new(format!(
+        "the data directory was restored as a single-member cluster, but {url} in \
+         --initial-cluster is in another cluster that has a leader"
+    ))
+    .note(
+        "To serve the snapshot on all members, stop them, move their data directories aside, and \
+         restore it on each with --initial-cluster",
+    )
+    .offer(replace_member("To join that cluster instead", None));
+    Err(UsageError(advice.into()))
+}
+
+/// Returns a URL in `--initial-cluster` whose member has a leader, and is not in `own_cluster`.
+async fn find_other_cluster(
+    config: &ClusterConfig,
+    own_cluster: u64,
+    own_id: u64,
+) -> Option<String> {
+    let dialer = quiet_dialer(config);
+    let urls = Vec::from_iter(config.initial.values().flatten().map(HostUrl::to_string));
+    // A start must not wait for outdated names in the flags to resolve.
+    let requests = urls.iter().map(|url| {
+        timeout(
+            dialer.timeout(),
+            Described::fetch(&dialer, url, Some(own_id)),
+        )
+    });
+    let replies = join_all(Vec::from_iter(requests)).await;
+
+    let is_other =
+        |peer: &Described| peer.report.has_leader && peer.cluster.cluster_id != own_cluster;
+    let index =
+        (replies.iter()).position(|reply| matches!(reply, Ok(Ok(peer)) if is_other(peer)))?;
+    Some(urls[index].clone())
 }
 
 /// Returns the dialer for peer connections.

@@ -7,6 +7,7 @@ use crate::error::{Error, UsageError};
 use crate::mvcc::Instance;
 use crate::server::membership::member::check_not_alone;
 use crate::server::phase::Phase;
+use crate::server::takeover::restore_id;
 use crate::server::tenancy_record;
 use crate::store::StoreError;
 use anyhow::{Context, Result};
@@ -42,7 +43,7 @@ impl Serving<'_> {
         self.agree_on_tenants(instance).await?;
         self.require_root_password(instance).await?;
         self.compare_with_peers(instance).await?;
-        self.check_stored_state(instance)
+        self.check_stored_state(instance).await
     }
 
     pub(super) fn starting(&self) -> Phase {
@@ -203,12 +204,13 @@ impl Serving<'_> {
     }
 
     /// Fails if the stored members or users would defeat a setting.
-    fn check_stored_state(&self, instance: &Instance) -> Result<()> {
+    async fn check_stored_state(&self, instance: &Instance) -> Result<()> {
         // The list of a managed cluster has spare servers, which its manager adds.
         if let (Some(cluster), Some(raft)) = (&self.settings.cluster, self.store.member())
             && self.server.manager.is_none()
         {
-            match check_not_alone(cluster, raft) {
+            let is_restored = restore_id(raft.path())?.is_some();
+            match check_not_alone(cluster, raft, is_restored).await {
                 Err(problem) if self.settings.is_named_etcd => {
                     tracing::warn!(%problem, "ignoring --initial-cluster, as etcd does");
                 }
