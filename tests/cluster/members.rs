@@ -540,3 +540,36 @@ async fn member_that_was_restored_alone_serves_unless_a_listed_one_does() {
         1
     );
 }
+
+#[test]
+fn scripts_for_etcdctl_can_read_the_member_commands() {
+    let mut cluster = support::raft_cluster::RaftCluster::new(1, &[]);
+    cluster.start_all();
+    assert!(
+        cluster
+            .server(0)
+            .wait_for_log("ready to serve client requests")
+    );
+    let shell = |script: &str| {
+        let mut command = support::clean("sh");
+        command.args(["-ec", script, support::KVTOOL]);
+        let output = command
+            .env("KVTOOL_ENDPOINTS", cluster.endpoint(0))
+            .output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+
+    let (peer, client) = (cluster.peer_url(0), cluster.endpoint(0));
+    let line = format!(" started, m0, {peer}, {client}, false\n");
+    support::wait::block_until("the member's line", || {
+        shell(r#""$0" member list -w simple | cut -d, -f2-"#) == line
+    });
+
+    let joined = shell(
+        r#"eval "$("$0" member add 'a$b' --learner --peer-urls http://127.0.0.1:1 | grep ^ETCD_)"
+        echo $ETCD_NAME $ETCD_INITIAL_ADVERTISE_PEER_URLS $ETCD_INITIAL_CLUSTER_STATE
+        echo $ETCD_INITIAL_CLUSTER | tr , '\n' | sort"#,
+    );
+    let expected = format!("a$b http://127.0.0.1:1 existing\na$b=http://127.0.0.1:1\nm0={peer}\n");
+    assert_eq!(joined, expected);
+}

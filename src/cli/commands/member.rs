@@ -1,5 +1,6 @@
 //! `kvtool member` and `kvtool move-leader`: membership changes and leadership transfer.
 
+use super::reply::{Style, shown};
 use crate::client::diagnosis::{is_leaderless, requiring_leader};
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::{Client, Dialer};
@@ -44,15 +45,18 @@ enum Action {
     /// List the members
     #[command(after_help = "Examples:\n  kvtool member list -o json")]
     List {
+        /// Output format
+        #[arg(short, long, value_name = "FORMAT", value_enum, default_value_t = Style::Table)]
+        output: Style,
         #[command(flatten)]
-        common: Common,
+        client: ClientArgs,
     },
     /// Add a member; start its server afterwards
     #[command(after_help = "\
 Examples:
   kvtool member add d --peer-urls http://10.0.0.4:2380 --learner")]
     Add {
-        /// Name of the new member, for the printed startup flags
+        /// Name of the new member, for the printed startup flags and ETCD_* variables
         #[arg(value_name = "NAME", value_parser = member_name)]
         name: Option<String>,
         /// Peer URLs of the new member
@@ -143,6 +147,12 @@ struct Row {
     client_urls: Vec<String>,
 }
 
+impl Row {
+    fn status(&self) -> &'static str {
+        if self.started { "started" } else { "unstarted" }
+    }
+}
+
 #[derive(Debug, Serialize)]
 struct Moved {
     from: String,
@@ -198,8 +208,12 @@ fn hexadecimal(id: u64) -> String {
 
 pub(crate) async fn run(args: MemberArgs) -> Result<()> {
     let mut new_name = None;
+    let mut is_simple = false;
     let (common, header, member_id, members) = match args.action {
-        Action::List { common } => {
+        Action::List { output, client } => {
+            is_simple = output == Style::Simple;
+            let output = output.output();
+            let common = Common { output, client };
             let mut client = Client::connect(&common.client).await?;
             // A linearizable list is current, but needs a leader. An operator needs the list most
             // when there is none, so the member is then asked for its local copy.
@@ -264,14 +278,18 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
         member_id: member_id.map(hexadecimal),
         members: members.into_iter().map(row).collect(),
     };
-    let new_name = new_name.as_deref().unwrap_or("NAME");
     common.output.print(&report, |report| {
-        draw(report) + &start_instructions(report, new_name).unwrap_or_default()
+        if is_simple {
+            return Vec::from_iter(report.members.iter().map(simple_line)).join("\n");
+        }
+        draw(report) + &start_instructions(report, new_name.as_deref()).unwrap_or_default()
     })
 }
 
 /// Returns instructions for starting the affected member, if it has not started yet.
-fn start_instructions(report: &Report, new_name: &str) -> Option<String> {
+/// With its name, they include the variables that scripts take from etcdctl's output.
+fn start_instructions(report: &Report, given_name: Option<&str>) -> Option<String> {
+    let new_name = given_name.unwrap_or("NAME");
     let is_new = |member: &&Row| Some(&member.id) == report.member_id.as_ref() && !member.started;
     let new = report.members.iter().find(is_new)?;
     let entries = report.members.iter().flat_map(|member| {
@@ -289,11 +307,43 @@ fn start_instructions(report: &Report, new_name: &str) -> Option<String> {
             .map(move |url| format!("{name}={url}"))
     });
 
-    Some(format!(
+    let initial_cluster = Vec::from_iter(entries).join(",");
+
+    let mut text = format!(
         "\n\nStart it with an empty data directory, its own URLs, and\n  --name {} \
          --initial-cluster-state existing --initial-cluster {}",
         shell_word(new_name),
-        shell_word(&entries.collect::<Vec<_>>().join(",")),
+        shell_word(&initial_cluster),
+    );
+    if given_name.is_some() {
+        text += "\n\nFor etcd, these variables do the same:";
+        for (variable, value) in [
+            ("NAME", new_name),
+            ("INITIAL_CLUSTER", initial_cluster.as_str()),
+            (
+                "INITIAL_ADVERTISE_PEER_URLS",
+                new.peer_urls.join(",").as_str(),
+            ),
+            ("INITIAL_CLUSTER_STATE", "existing"),
+        ] {
+            // A shell that reads the line must not expand anything in a member's name.
+            let quoted = format!("{value:?}").replace('$', r"\$").replace('`', r"\`");
+            text += &format!("\nETCD_{variable}={quoted}");
+        }
+    }
+    Some(text)
+}
+
+/// Returns the line that etcdctl prints for a member.
+fn simple_line(member: &Row) -> String {
+    shown(format!(
+        "{}, {}, {}, {}, {}, {}",
+        member.id,
+        member.status(),
+        member.name,
+        member.peer_urls.join(","),
+        member.client_urls.join(","),
+        member.learner
     ))
 }
 
@@ -320,15 +370,10 @@ fn draw(report: &Report) -> String {
     let name = |member: &Row| printable(member.name.as_bytes(), NAME_CHARS_MAX);
 
     for member in &report.members {
-        let status = if member.started {
-            "started"
-        } else {
-            "unstarted"
-        };
         table.add_row([
             member.id.clone(),
             or_dash(member.started.then(|| name(member))),
-            status.to_owned(),
+            member.status().to_owned(),
             if member.learner { "learner" } else { "yes" }.to_owned(),
             urls(&member.peer_urls),
             urls(&member.client_urls),
