@@ -2,7 +2,7 @@
 
 use super::keys::print::{header, without_defaults};
 use crate::output::encoding::printable_key;
-use crate::output::{Format, OutputArgs};
+use crate::output::{Format, OutputArgs, one_line};
 use crate::pb::etcdserverpb::ResponseHeader;
 use anyhow::Result;
 use clap::ValueEnum;
@@ -36,6 +36,12 @@ impl Reply {
         // An empty list must have no line, or a shell loop would find one entry in it.
         if self.text.is_empty() && output.format == Format::Table {
             return Ok(());
+        }
+        // Scripts search etcdctl's JSON for text such as `"revision":7`, so it has no spaces.
+        if output.format == Format::Json {
+            return Style::Simple
+                .output()
+                .print(&self.json, |json| one_line(json));
         }
         output.print(&self.json, |_| self.text)
     }

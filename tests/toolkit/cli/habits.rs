@@ -17,6 +17,20 @@ fn json(args: &[&str]) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn revision_is_found_and_compacted_as_with_etcdctl() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    let revision = keyspace.put("a", "1").await;
+    let status = keyspace.run(&["endpoint", "status", "--write-out=json"]);
+    assert!(
+        status.contains(&format!("\"revision\":{revision}")),
+        "{status}"
+    );
+
+    let compacted = keyspace.json(&["compact", &revision.to_string(), "--physical", "-w=json"]);
+    assert_eq!(compacted["compact_revision"], revision);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn flags_take_etcdctl_spellings_and_positions() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     keyspace.put("a", "1").await;

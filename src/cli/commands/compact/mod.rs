@@ -82,6 +82,12 @@ pub struct CompactArgs {
     /// Compact to this revision
     #[arg(long, group = "target", value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     revision: Option<i64>,
+    /// The same as --revision, as in etcdctl
+    #[arg(group = "target", value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..), hide = true)]
+    revision_operand: Option<i64>,
+    /// Accepted as in etcdctl, and in effect by default
+    #[arg(long = "physical", conflicts_with = "no_wait", hide = true)]
+    _physical: bool,
     /// Keep this many of the latest revisions
     #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(0..))]
     keep_last: Option<i64>,
@@ -191,7 +197,8 @@ struct ServerState {
     has_nospace_alarm: bool,
 }
 
-pub(crate) async fn run(args: CompactArgs) -> Result<()> {
+pub(crate) async fn run(mut args: CompactArgs) -> Result<()> {
+    args.revision = args.revision.or(args.revision_operand);
     let dialer = Dialer::new(&args.client)?;
     let client = dialer.connect().await?;
     let scope = match args.scope.requested() {
