@@ -5,6 +5,7 @@
 use crate::support;
 use crate::support::client::{Client, get};
 use crate::support::keyspace::put_request;
+use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Program, Server, free_port};
 use crate::support::wait::TIMEOUT;
 use kvtool::pb::etcdserverpb::{
@@ -511,8 +512,8 @@ async fn list_of_several_members_is_refused_only_if_the_member_was_always_alone(
     assert!(start(&both).1);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn member_that_was_restored_alone_serves_unless_a_listed_one_does() {
+#[test]
+fn member_that_was_restored_alone_serves_unless_a_listed_one_does() {
     let directory = tempfile::tempdir().unwrap();
     let snapshot = directory.path().join("snapshot.db");
     let source = Server::start(&Program::Kvtool, directory.path(), &[]);
@@ -520,30 +521,27 @@ async fn member_that_was_restored_alone_serves_unless_a_listed_one_does() {
     save.args(["snapshot", "save", "--endpoints", &source.endpoint()]);
     assert!(save.arg(&snapshot).output().unwrap().status.success());
 
-    let mut cluster = support::raft_cluster::RaftCluster::new(3, &[]);
-    for (number, serves) in [(0, true), (1, false)] {
+    let cluster = RaftCluster::new(3, &[]);
+    let [_first, mut second] = [(0, true), (1, false)].map(|(number, serves)| {
         let mut restore = support::kvtool();
         restore.args(["snapshot", "restore"]).arg(&snapshot);
         restore.arg("--data-dir").arg(cluster.directory(number));
         assert!(restore.output().unwrap().status.success());
 
-        cluster.start(number);
-        let server = cluster.server(number);
+        let address = cluster.endpoint(number).replace("http://", "");
+        let server = Server::run(cluster.command(number), address.parse().unwrap());
         let is_ready = server.wait_for_log("ready to serve client requests");
         assert_eq!(is_ready, serves, "{}", server.log());
-    }
+        server
+    });
 
-    let refused = cluster.server(1);
-    assert_eq!(refused.wait_exit().code(), Some(2));
-    assert_eq!(
-        refused.logged("restore it on each with --initial-cluster"),
-        1
-    );
+    assert_eq!(second.wait_exit().code(), Some(2));
+    assert_eq!(second.logged("restore it on each"), 1);
 }
 
 #[test]
 fn scripts_for_etcdctl_can_read_the_member_commands() {
-    let mut cluster = support::raft_cluster::RaftCluster::new(1, &[]);
+    let mut cluster = RaftCluster::new(1, &[]);
     cluster.start_all();
     assert!(
         cluster

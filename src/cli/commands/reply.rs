@@ -41,7 +41,7 @@ impl Reply {
         if output.format == Format::Json {
             return Style::Simple
                 .output()
-                .print(&self.json, |json| one_line(json));
+                .print(&self.json, |_| one_line(&self.json));
         }
         output.print(&self.json, |_| self.text)
     }
