@@ -3,7 +3,8 @@
 //! clap takes the word after a switch for a positional argument. It does the same after a flag whose
 //! value is optional, such as `--node`.
 
-use super::habits::{enabling_variable, find_flag, needs_next_word, shared_flags};
+use super::etcdctl_variables::enabling_variable;
+use super::habits::{find_flag, needs_next_word, shared_flags};
 use crate::error::UsageError;
 use crate::output::encoding::shell_word;
 use crate::server::settings::spelling::boolean;

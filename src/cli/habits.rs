@@ -4,24 +4,22 @@
 //! - `-w` and `--write-out` are aliases of `--output`.
 //! - `--rev` and `--revision` are aliases of each other.
 //! - `--node` and `--password-file` supply the values of other connection flags.
-//! - A connection flag falls back to its `KVTOOL_*` variable, and then to its `ETCDCTL_*` variable.
 //! - Connection and output flags may precede the subcommand.
 //! - `snapshot status`, `snapshot restore` and `version` tolerate connection flags.
 
-use super::node;
 use super::typed::Typed;
+use super::{etcdctl_variables, node};
 use crate::client::endpoint::{ClientArgs, read_password_file};
 use crate::error::UsageError;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
-use crate::server::settings::spelling;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command};
 use std::env;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-const NODE: &str = "node";
+pub(super) const NODE: &str = "node";
 const PASSWORD: &str = "password";
 const PASSWORD_FILE: &str = "password-file";
 const TENANT: &str = "tenant";
@@ -55,8 +53,7 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
     let mut flags = Vec::new();
     for id in ["endpoints", "cacert", "cert", "key", TENANT, PASSWORD_FILE] {
         if source(matches, id).is_some_and(|origin| origin != ValueSource::DefaultValue) {
-            let values = matches.get_raw(id).into_iter().flatten();
-            let values = Vec::from_iter(values.map(OsStr::to_string_lossy));
+            let values = raw_values(matches, id);
             flags.push(format!("--{id}={}", shell_word(&values.join(","))));
         }
     }
@@ -68,8 +65,10 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
         flags.extend(name.map(|name| format!("--user={}", shell_word(name))));
     }
 
-    if value::<bool>(matches, "insecure_skip_tls_verify") == Some(&true) {
-        flags.push("--insecure-skip-tls-verify".to_owned());
+    for id in ["insecure_skip_tls_verify", "etcdctl_env"] {
+        if value::<bool>(matches, id) == Some(&true) {
+            flags.push(format!("--{}", id.replace('_', "-")));
+        }
     }
     flags
 }
@@ -203,53 +202,6 @@ pub(super) fn needs_next_word(flag: &Arg) -> bool {
     flag.get_action().takes_values() && !flag.is_require_equals_set()
 }
 
-/// Makes the connection flags fall back to etcdctl's variables.
-pub(super) fn with_etcdctl_variables(mut command: Command) -> Command {
-    for (kvtool_name, etcdctl_name) in unused_etcdctl_variables() {
-        // clap keeps the name for the life of the process.
-        let etcdctl_name: &'static str = etcdctl_name.leak();
-        command = mut_all_args(command, &|arg| {
-            if arg.get_env().is_some_and(|name| *name == *kvtool_name) {
-                arg.env(etcdctl_name)
-            } else {
-                arg
-            }
-        });
-    }
-    command
-}
-
-/// Returns the connection variables that are set only under etcdctl's name. Each pair has both
-/// names, as in `("KVTOOL_CACERT", "ETCDCTL_CACERT")`.
-fn unused_etcdctl_variables() -> Vec<(String, String)> {
-    let flags = ClientArgs::augment_args(Command::new("connection"));
-    let names = flags
-        .get_arguments()
-        .filter_map(|arg| arg.get_env()?.to_str());
-    names
-        .map(|kvtool_name| {
-            (
-                kvtool_name.to_owned(),
-                kvtool_name.replacen("KVTOOL_", "ETCDCTL_", 1),
-            )
-        })
-        .filter(|(kvtool_name, etcdctl_name)| {
-            variable(kvtool_name).is_none() && variable(etcdctl_name).is_some()
-        })
-        .collect()
-}
-
-/// Returns the name of a variable, of kvtool or of etcdctl, that turns a switch on.
-pub(super) fn enabling_variable(switch: &Arg) -> Option<String> {
-    let kvtool_name = switch.get_env()?.to_str()?;
-    let is_on = |name: &String| variable(name).and_then(|text| spelling::boolean(&text));
-    let names = [
-        kvtool_name.to_owned(),
-        kvtool_name.replacen("KVTOOL_", "ETCDCTL_", 1),
-    ];
-    names.into_iter().find(|name| is_on(name) == Some(true))
-}
-
 /// Adds the flags that `--node` stands for, except those that are given. Returns whether it is set.
 pub(super) fn expand_node(
     matches: &ArgMatches,
@@ -278,9 +230,10 @@ pub(super) fn check_default_endpoint(matches: &ArgMatches) -> Result<(), UsageEr
         "ETCDCTL_DISCOVERY_SRV",
     ];
     // With one of these flags, a command may need no endpoint.
-    const OTHER_SOURCES: [&str; 7] = [
+    const OTHER_SOURCES: [&str; 8] = [
         "source",
         "operand",
+        "b",
         "snapshot",
         "data_dir",
         "store",
@@ -303,7 +256,7 @@ pub(super) fn check_default_endpoint(matches: &ArgMatches) -> Result<(), UsageEr
 }
 
 /// Returns where the innermost subcommand has got the value of a flag from.
-fn source(matches: &ArgMatches, id: &str) -> Option<ValueSource> {
+pub(super) fn source(matches: &ArgMatches, id: &str) -> Option<ValueSource> {
     if let Some((_, inner)) = matches.subcommand() {
         return source(inner, id);
     }
@@ -325,12 +278,7 @@ pub(super) fn password(matches: &ArgMatches) -> Result<Option<String>, UsageErro
         return read_password_file(path).map(Some);
     }
 
-    let applies = value::<String>(matches, "user").is_some_and(|user| !user.contains(':'))
-        && variable("KVTOOL_PASSWORD").is_none();
-    if !applies {
-        return Ok(None);
-    }
-    Ok(variable("ETCDCTL_PASSWORD"))
+    Ok(etcdctl_variables::password(matches))
 }
 
 /// Makes `password` the value of `--password` unless that flag is given.
@@ -347,13 +295,27 @@ pub(super) fn with_password(command: Command, password: String) -> Command {
 }
 
 /// Returns the value of a flag of the innermost subcommand that has it.
-fn value<'a, T: Clone + Send + Sync + 'static>(matches: &'a ArgMatches, id: &str) -> Option<&'a T> {
+pub(super) fn value<'a, T: Clone + Send + Sync + 'static>(
+    matches: &'a ArgMatches,
+    id: &str,
+) -> Option<&'a T> {
     let inner = matches.subcommand().and_then(|(_, inner)| value(inner, id));
     inner.or_else(|| matches.try_get_one(id).ok().flatten())
 }
 
+/// Returns the values of an argument of the innermost subcommand, as they were given.
+pub(super) fn raw_values(matches: &ArgMatches, id: &str) -> Vec<String> {
+    if let Some((_, inner)) = matches.subcommand() {
+        return raw_values(inner, id);
+    }
+
+    let values = matches.try_get_raw(id).ok().flatten().into_iter().flatten();
+    let text_of = |value: &OsStr| value.to_string_lossy().into_owned();
+    values.map(text_of).collect()
+}
+
 /// Returns the value of an environment variable, unless it is empty.
-fn variable(name: &str) -> Option<String> {
+pub(super) fn variable(name: &str) -> Option<String> {
     env::var(name).ok().filter(|value| !value.is_empty())
 }
 

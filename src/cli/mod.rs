@@ -17,6 +17,7 @@ mod advice;
 mod causes;
 pub(crate) mod commands;
 mod etcd_compat;
+mod etcdctl_variables;
 pub(crate) mod exit;
 mod flag_values;
 mod habits;
@@ -184,7 +185,7 @@ fn prepare(
 ) -> Result<(Command, Vec<OsString>), UsageError> {
     let args = habits::reorder(&command, flag_values::attach(&command, args)?);
     let args = habits::without_unused_connection_flags(&command, args);
-    let command = habits::with_etcdctl_variables(command);
+    let command = etcdctl_variables::add_fallbacks(command, &args);
     Ok((habits::mut_all_args(command, &without_empty_variable), args))
 }
 

@@ -168,9 +168,13 @@ pub struct ClientArgs {
         conflicts_with = "password"
     )]
     pub password_file: Option<PathBuf>,
-    // This flag has no effect, because etcdctl's variables are always read. Scripts may have it.
-    #[doc(hidden)]
-    #[arg(long, hide = true)]
+    /// Use etcdctl's variables for any server, also beside KVTOOL_* ones
+    #[arg(
+        long,
+        env = "KVTOOL_ETCDCTL_ENV",
+        hide_env_values = true,
+        value_parser = BoolishValueParser::new()
+    )]
     pub etcdctl_env: bool,
     /// Use this instance of a server that has tenants
     ///

@@ -51,8 +51,8 @@ pub(super) const TOPICS: [Topic; 4] = [
 
 const CONNECTION: &str = "\
 Every command that talks to a server takes these flags. They have the same names as in etcdctl, and
-may also come before the command. Without a flag, its KVTOOL_* variable applies, and then etcdctl's,
-such as ETCDCTL_ENDPOINTS.
+may also come before the command. Without a flag, its KVTOOL_* variable applies. So do etcdctl's
+variables, such as ETCDCTL_ENDPOINTS, unless kvtool has its own or is given another server.
 
 Examples:
   kvtool status --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379

@@ -97,6 +97,48 @@ async fn etcdctl_variables_are_read_after_flags_and_own_variables() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn etcdctl_variables_are_not_used_for_another_server() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let url = keyspace.server.endpoint();
+    let address = url.trim_start_matches("http://");
+    let other = format!("127.0.0.1:{}", free_port());
+    let both = format!("{other},{url}");
+    // The file does not exist, so a command fails if it uses etcdctl's settings.
+    let dump = |args: &[&str], variables: &[(&str, &str)]| {
+        let mut command = command("kvtool", &[&["dump"], args].concat());
+        command.env("ETCDCTL_CACERT", "missing.pem");
+        command.envs(variables.iter().copied());
+        command
+    };
+
+    let for_other = ("ETCDCTL_ENDPOINTS", &*other);
+    let own = ("KVTOOL_ENDPOINTS", address);
+    for command in [
+        dump(&[], &[own]),
+        dump(&[], &[own, for_other]),
+        dump(&["--endpoints", address], &[for_other]),
+        dump(&[address], &[for_other]),
+        dump(&["--source", address], &[for_other]),
+        dump(
+            &[],
+            &[("ETCDCTL_ENDPOINTS", address), ("KVTOOL_PASSWORD", "a")],
+        ),
+    ] {
+        succeeded(command);
+    }
+    for command in [
+        dump(&[], &[("ETCDCTL_ENDPOINTS", address)]),
+        dump(&["--endpoints", address], &[]),
+        dump(&["--endpoints", address], &[("ETCDCTL_ENDPOINTS", &*both)]),
+        dump(&["--etcdctl-env"], &[own]),
+        dump(&[address], &[for_other, ("KVTOOL_ETCDCTL_ENV", "1")]),
+    ] {
+        let (_, _, error) = failed(command);
+        assert!(error.contains("missing.pem"), "{error}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn password_comes_from_a_file_or_from_etcdctl_variables() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, data.path(), &["--bcrypt-cost=4"]);
@@ -143,6 +185,12 @@ async fn password_comes_from_a_file_or_from_etcdctl_variables() {
         command.envs([("ETCDCTL_USER", "root"), ("ETCDCTL_PASSWORD", password)]);
         succeeded(command);
     }
+
+    let mut for_other_server = dump(&["--user=root"]);
+    for_other_server.env("ETCDCTL_ENDPOINTS", format!("127.0.0.1:{}", free_port()));
+    for_other_server.env("ETCDCTL_PASSWORD", "secret");
+    let (_, _, error) = failed(for_other_server);
+    assert!(error.contains("KVTOOL_PASSWORD"), "{error}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
