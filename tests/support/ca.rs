@@ -2,23 +2,36 @@
 
 use super::cluster::Tls;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
-/// A freshly generated, self-signed CA.
+/// A freshly generated CA.
+#[derive(Clone)]
 pub struct CertificateAuthority {
     certificate: rcgen::Certificate,
     key: String,
-    issuer: rcgen::Issuer<'static, rcgen::KeyPair>,
+    issuer: Arc<rcgen::Issuer<'static, rcgen::KeyPair>>,
+    /// The intermediate certificates, as PEM, that follow each certificate of this CA.
+    chain: String,
 }
 
 impl CertificateAuthority {
-    /// Creates a CA with a new key.
+    /// Creates a self-signed CA with a new key.
     pub fn new() -> Self {
+        Self::generate("authority", None)
+    }
+
+    /// Creates a CA whose certificate this one has signed.
+    pub fn intermediate(&self, name: &str) -> Self {
+        Self::generate(name, Some(self))
+    }
+
+    fn generate(common_name: &str, parent: Option<&Self>) -> Self {
         let mut params = rcgen::CertificateParams::new(Vec::new()).expect("no names");
         // OpenSSL treats a certificate as self-signed if it has its issuer's name, so the CA needs
         // a distinct one.
         let name = &mut params.distinguished_name;
-        name.push(rcgen::DnType::CommonName, "authority");
+        name.push(rcgen::DnType::CommonName, common_name);
         params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
         params.key_usages = vec![
             rcgen::KeyUsagePurpose::KeyCertSign,
@@ -27,11 +40,17 @@ impl CertificateAuthority {
 
         let key =
             rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("generates a key");
-        let certificate = params.self_signed(&key).expect("its own key");
+        let certificate = match parent {
+            Some(parent) => params.signed_by(&key, parent.issuer.as_ref()),
+            None => params.self_signed(&key),
+        };
+        let certificate = certificate.expect("its own key");
+        let chain = parent.map(|parent| certificate.pem() + &parent.chain);
         Self {
             certificate,
             key: key.serialize_pem(),
-            issuer: rcgen::Issuer::new(params, key),
+            issuer: Arc::new(rcgen::Issuer::new(params, key)),
+            chain: chain.unwrap_or_default(),
         }
     }
 
@@ -89,7 +108,9 @@ impl CertificateAuthority {
             key_identifier_method: rcgen::KeyIdMethod::Sha256,
         };
 
-        let list = list.signed_by(&self.issuer).expect("the CA can sign a CRL");
+        let list = list
+            .signed_by(self.issuer.as_ref())
+            .expect("the CA can sign a CRL");
         list.pem().expect("it can be written")
     }
 
@@ -97,8 +118,9 @@ impl CertificateAuthority {
         params.use_authority_key_identifier_extension = true;
         let key =
             rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("generates a key");
-        let certificate = params.signed_by(&key, &self.issuer);
-        (certificate.expect("its own key").pem(), key.serialize_pem())
+        let certificate = params.signed_by(&key, self.issuer.as_ref());
+        let certificate = certificate.expect("its own key");
+        (certificate.pem() + &self.chain, key.serialize_pem())
     }
 
     /// Issues a certificate for `localhost` and writes it, its key and the CA certificate to

@@ -7,6 +7,7 @@ use crate::mvcc::Instance;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::mvcc::snapshot::tenant_restore::{Restore, Settings};
 use crate::mvcc::tenant::catalog::{self, Details, Entry};
+use crate::mvcc::tenant::owner;
 use crate::mvcc::tenant::replace::original_of;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::pb::kvtool::admin::v1::selection_server::{self, SelectionServer};
@@ -64,6 +65,7 @@ impl From<TenantSettings> for Settings {
         Self {
             overrides: requested_overrides(settings.overrides),
             is_suspended: settings.is_suspended,
+            owner: owner::decode(&settings.owner),
         }
     }
 }
@@ -74,6 +76,7 @@ impl Control {
         let Details {
             entry,
             suspension,
+            owner,
             version,
             alarms,
             ..
@@ -89,6 +92,7 @@ impl Control {
             settings: Some(TenantSettings {
                 overrides: Some(overrides),
                 is_suspended: suspension.is_some(),
+                owner: owner::encode(&owner),
             }),
             is_own: entry.name == self.own.name(),
             version,
@@ -207,6 +211,7 @@ fn details_from_memory(instance: &Instance) -> Details {
         alarms: catalog::alarms_of(&instance.state()),
         entry,
         suspension: None,
+        owner: Vec::new(),
         version: String::new(),
     }
 }

@@ -1,6 +1,7 @@
 //! What a client certificate gives access to.
 
-use crate::net::tls::{CaKey, CertificateNames};
+use crate::mvcc::tenant::owner::CaKey;
+use crate::net::tls::CertificateNames;
 use std::str::FromStr;
 
 /// The rules for operators' certificates and for new instances.
@@ -34,7 +35,14 @@ impl Default for Access {
 pub(crate) struct Rotations(Vec<Vec<CaKey>>);
 
 impl Rotations {
-    pub(super) fn are_one_ca(&self, one: CaKey, other: CaKey) -> bool {
+    /// Returns whether two lists of keys have a CA in common.
+    pub(super) fn share_a_ca(&self, some: &[CaKey], others: &[CaKey]) -> bool {
+        let is_among_others =
+            |&one: &CaKey| others.iter().any(|&other| self.are_one_ca(one, other));
+        some.iter().any(is_among_others)
+    }
+
+    fn are_one_ca(&self, one: CaKey, other: CaKey) -> bool {
         let has_both = |keys: &Vec<CaKey>| keys.contains(&one) && keys.contains(&other);
         one == other || self.0.iter().any(has_both)
     }

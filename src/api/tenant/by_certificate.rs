@@ -5,16 +5,17 @@
 //! user instead, whose [grant](super::grants) names the instance.
 //!
 //! Any trusted CA can issue any name. An instance therefore belongs to the CA of its first client, and
-//! the operators' names belong to the first of the trusted CAs.
+//! the operators' names belong to the first of the trusted CAs. Two certificates count as being from
+//! the same CA if any trusted one is above both.
 
 use super::grants::{self, GrantsInUse};
 use super::pool::Pool;
 use super::{Access, Rule, Tenancy};
 use crate::error::{Error, Result};
+use crate::mvcc::tenant::owner::CaKey;
 use crate::mvcc::tenant::replace;
 use crate::mvcc::{Instance, Options, TenantLimits};
 use crate::net::origin::{HeldInstance, Origin};
-use crate::net::tls::CaKey;
 use crate::peer::forward::ForwardReceiver;
 use crate::store::Store;
 use futures_util::FutureExt;
@@ -92,13 +93,16 @@ impl CertificateTenancy {
         Some((name, is_operator))
     }
 
-    /// Fails unless `issuer` is the CA `owner`, which `name` belongs to.
-    fn check_issuer(&self, name: &str, owner: CaKey, issuer: CaKey) -> Result<()> {
-        if self.access.rotations.are_one_ca(owner, issuer) {
+    /// Fails unless a client's `issuer` has one of the CAs of `owner`, which `name` belongs to.
+    fn check_issuer(&self, name: &str, owner: &[CaKey], issuer: &[CaKey]) -> Result<()> {
+        if self.access.rotations.share_a_ca(owner, issuer) {
             return Ok(());
         }
 
-        if self.pool.may_warn() {
+        // The advice names the topmost CAs, so that it covers their other issuing CAs too.
+        if let (Some(owner), Some(issuer)) = (owner.last(), issuer.last())
+            && self.pool.may_warn()
+        {
             tracing::warn!(
                 name,
                 "refusing a client whose name belongs to another CA: a tenant belongs to the CA of \
@@ -126,9 +130,9 @@ impl Tenancy for CertificateTenancy {
     fn enter<'a>(&'a self, origin: &'a Origin) -> BoxFuture<'a, Result<Instance>> {
         async move {
             let (name, is_operator) = self.identify(origin).ok_or(Error::NoInstance)?;
-            let issuer = origin.shown.as_ref().ok_or(Error::NoInstance)?.issuer;
+            let issuer = &origin.shown.as_ref().ok_or(Error::NoInstance)?.issuer;
             if is_operator {
-                self.check_issuer(name, issuer.first_trusted, issuer.key)?;
+                self.check_issuer(name, &issuer.first_trusted, &issuer.keys)?;
             }
 
             let own = &self.pool.operators;
@@ -167,8 +171,8 @@ impl Tenancy for CertificateTenancy {
             };
 
             if !is_operator {
-                let owner = self.pool.owner_of(&instance, issuer.key).await?;
-                self.check_issuer(name, owner, issuer.key)?;
+                let owner = self.pool.owner_of(&instance, &issuer.keys).await?;
+                self.check_issuer(name, &owner, &issuer.keys)?;
             }
 
             // The grant is recorded only after the open. A revocation in between would otherwise

@@ -37,7 +37,7 @@ use tokio::runtime::Handle;
 pub(crate) struct Restored {
     timeline: u64,
     pub(crate) revision: i64,
-    time: Time,
+    pub(crate) time: Time,
     /// What to add to the revision, so that it exceeds every one that a client can have seen.
     pub(crate) bump_revision: i64,
 }

@@ -7,6 +7,7 @@ use crate::client::tenant::explain;
 use crate::error::UsageError;
 use crate::files::text;
 use crate::mvcc::tenant::catalog::{Details, Entry, STALE_LIST_HEADER};
+use crate::mvcc::tenant::owner::{self, CaKey};
 use crate::mvcc::tenant::replace::original_of;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
@@ -50,7 +51,7 @@ pub(crate) struct Manifest {
 
 /// What a manifest records about one instance. A limit is `None` if each server's flag applies, and
 /// 0 if the instance is unlimited.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Recorded {
     size_bytes: Option<u64>,
     requests_per_second: Option<u64>,
@@ -62,11 +63,24 @@ pub(crate) struct Recorded {
     /// A time up to which the instance had never existed, if a backup knows one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     absent_ms: Option<i64>,
+    /// The CAs that the tenant belongs to.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    owner: Vec<CaKey>,
+    /// The earlier owners of the name, oldest first. Their keys are in the same archive.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    former_owners: Vec<FormerOwner>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct FormerOwner {
+    owner: Vec<CaKey>,
+    /// When a backup noticed that the instance was gone or had another owner.
+    until_ms: i64,
 }
 
 impl Recorded {
     fn of(tenant: &Tenant) -> Self {
-        let settings = tenant.settings.unwrap_or_default();
+        let settings = tenant.settings.clone().unwrap_or_default();
         let overrides = settings.overrides.unwrap_or_default();
         Self {
             size_bytes: overrides.size_bytes,
@@ -76,6 +90,37 @@ impl Recorded {
             is_own: tenant.is_own,
             deleted_ms: None,
             absent_ms: None,
+            owner: owner::decode(&settings.owner),
+            former_owners: Vec::new(),
+        }
+    }
+
+    /// Returns the record with the owner that the instance had at `time_ms`.
+    pub(crate) fn at(&self, time_ms: i64) -> Self {
+        let mut former_owners = self.former_owners.iter();
+        let former = former_owners.find(|former| time_ms <= former.until_ms);
+        Self {
+            owner: former.map_or(&self.owner, |former| &former.owner).clone(),
+            former_owners: Vec::new(),
+            ..self.clone()
+        }
+    }
+
+    /// Takes over what only the `old` record of the same name knows.
+    #[cfg(feature = "backup")]
+    fn continue_from(&mut self, old: &Self, now_ms: i64) {
+        self.absent_ms = old.absent_ms;
+        self.former_owners.clone_from(&old.former_owners);
+
+        // The archive still has the old owner's keys, also if no client has claimed the name again.
+        if self.owner.is_empty() {
+            self.owner.clone_from(&old.owner);
+        }
+        if self.owner != old.owner && !old.owner.is_empty() {
+            self.former_owners.push(FormerOwner {
+                owner: old.owner.clone(),
+                until_ms: old.deleted_ms.unwrap_or(now_ms),
+            });
         }
     }
 
@@ -92,6 +137,7 @@ impl Recorded {
                 write_bytes_per_second: self.write_bytes_per_second,
             }),
             is_suspended: self.is_suspended,
+            owner: owner::encode(&self.owner),
         }
     }
 }
@@ -130,6 +176,7 @@ impl Manifest {
                 write_bytes_per_second: overrides.write_bytes_per_second,
                 is_suspended: details.suspension.is_some(),
                 is_own: name == own,
+                owner: details.owner,
                 ..Recorded::default()
             };
             manifest.tenants.insert(name, recorded);
@@ -156,6 +203,7 @@ impl Manifest {
                 deleted.push(name.clone());
                 return false;
             }
+            *recorded = recorded.at(time_ms);
             true
         });
 
@@ -193,15 +241,15 @@ impl Manifest {
         now_ms: i64,
     ) {
         for (name, recorded) in &mut self.tenants {
-            recorded.absent_ms = old
-                .tenants
-                .get(name)
-                .map_or(Some(old_ms), |known| known.absent_ms);
+            match old.tenants.get(name) {
+                Some(known) => recorded.continue_from(known, now_ms),
+                None => recorded.absent_ms = Some(old_ms),
+            }
         }
 
         // The archive of a deleted instance stays, and so do its limits.
         for (name, recorded) in &old.tenants {
-            let mut kept = *recorded;
+            let mut kept = recorded.clone();
             if kept.deleted_ms.is_none() && !reserved.contains(name) {
                 kept.deleted_ms = Some(now_ms);
             }

@@ -8,7 +8,7 @@ use crate::mvcc::auth::Rules;
 use crate::mvcc::keyspace::identity::{META_FORMAT, META_PENDING_BUMP, UNFINISHED};
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};
 use crate::mvcc::lease;
-use crate::mvcc::tenant::limits;
+use crate::mvcc::tenant::{limits, owner};
 use crate::mvcc::write::apply::alarm;
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::KeyValue;
@@ -424,9 +424,9 @@ fn not_empty(name: &str) -> Error {
 /// Returns whether the instance has no records, apart from its limits and a reservation.
 async fn is_empty(store: &Store, layout: &Layout) -> Result<bool> {
     let view = store.view(Consistency::Linearizable).await?;
-    // Three records are enough, because only two are allowed.
+    // Four records are enough, because only three are allowed.
     let limit = PageLimit {
-        items: 3,
+        items: 4,
         bytes: usize::MAX,
     };
     let mut end = layout.prefix().to_vec();
@@ -434,12 +434,12 @@ async fn is_empty(store: &Store, layout: &Layout) -> Result<bool> {
     let page = view
         .scan(layout.prefix(), &end, limit, Direction::Forward)
         .await?;
-    // The tenant's limits may have been set before the restore.
-    let limits_key = layout.meta(limits::META);
+    // The tenant's limits and owner may have been set before the restore.
+    let settings_keys = [limits::META, owner::META].map(|name| layout.meta(name));
     let format_key = layout.meta(META_FORMAT);
     Ok(page.items.iter().all(|(key, value)| {
         let is_reservation = *key == format_key && value[..] == UNFINISHED.to_be_bytes();
-        *key == limits_key || is_reservation
+        settings_keys.contains(key) || is_reservation
     }))
 }
 

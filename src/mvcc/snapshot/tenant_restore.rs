@@ -13,22 +13,25 @@ use crate::mvcc::keyspace::bump::{
 use crate::mvcc::keyspace::{Layout, clock};
 use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
 use crate::mvcc::tenant::limits::Overrides;
+use crate::mvcc::tenant::owner::CaKey;
 use crate::mvcc::tenant::replace::Original;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::mvcc::tenant::{catalog, owner};
 use crate::store::{Consistency, Store, StoreError};
 use std::sync::Arc;
 
-/// What an operator has set for an instance, and a snapshot does not hold.
-#[derive(Debug, Clone, Copy)]
+/// What a snapshot of an instance does not hold.
+#[derive(Debug, Clone)]
 pub(crate) struct Settings {
     pub(crate) overrides: Overrides,
     pub(crate) is_suspended: bool,
+    pub(crate) owner: Vec<CaKey>,
 }
 
 impl Settings {
-    pub(crate) async fn save(self, store: &Store, name: &str) -> Result<()> {
+    pub(crate) async fn save(&self, store: &Store, name: &str) -> Result<()> {
         let layout = catalog::layout(store, name).await?;
+        owner::save(store, &layout, &self.owner).await?;
         self.overrides.save(store, &layout).await?;
         let suspension = self.is_suspended.then_some(Suspension::ByOperator);
         Suspension::save(suspension, store, &layout).await
@@ -47,7 +50,8 @@ pub(crate) struct Restore {
     /// Whether `bump` is only the default. If the operator has given it, the revision rises by at
     /// least that number, even if it then passes the clock.
     pub(crate) is_default_bump: bool,
-    /// These replace the instance's settings, unless the instance has been written to.
+    /// These replace the instance's settings, unless the instance has been written to. An owner
+    /// always does, because the keys are that owner's.
     pub(crate) settings: Option<Settings>,
 }
 
@@ -148,7 +152,7 @@ impl Restore {
 
         // Clients may have written to the instance while the copy was being loaded.
         let old_layout = catalog::layout(store, name).await?;
-        let old = catalog::details(store, name, old_layout.clone()).await?;
+        let old = catalog::details(store, name, old_layout).await?;
         if replaced_revision.is_none() && old.is_written {
             return Err(Error::InstanceExists);
         }
@@ -157,16 +161,21 @@ impl Restore {
             return Err(StoreError::Unavailable(reason.into()).into());
         }
 
-        let old_settings = Settings {
+        let mut settings = Settings {
             overrides: old.entry.overrides,
             is_suspended: old.suspension == Some(Suspension::ByOperator),
+            owner: old.owner,
         };
-        let settings = match self.settings {
-            Some(settings) if replaced_revision.is_none() => settings,
-            _ => old_settings,
-        };
+        if let Some(recorded) = &self.settings {
+            if replaced_revision.is_none() {
+                settings.overrides = recorded.overrides;
+                settings.is_suspended = recorded.is_suspended;
+            }
+            if !recorded.owner.is_empty() {
+                settings.owner.clone_from(&recorded.owner);
+            }
+        }
         settings.save(store, copy).await?;
-        owner::pass_on(store, &old_layout, &catalog::layout(store, copy).await?).await?;
         Ok(restored)
     }
 }

@@ -1,6 +1,7 @@
 //! The catalog of a store's instances and their limits.
 
 use super::limits::Overrides;
+use super::owner::{self, CaKey};
 use super::suspension::Suspension;
 use super::usage;
 use crate::error::{Error, Result};
@@ -37,6 +38,7 @@ pub struct Entry {
 pub(crate) struct Details {
     pub(crate) entry: Entry,
     pub(crate) suspension: Option<Suspension>,
+    pub(crate) owner: Vec<CaKey>,
     /// Whether a client has changed the keys or the users.
     pub(crate) is_written: bool,
     /// The names of the active alarms.
@@ -183,6 +185,7 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
         alarms: state.iter().flat_map(alarms_of).collect(),
         entry,
         suspension,
+        owner: owner::load(&view, &layout).await?,
         is_written: revision > 1 || auth_revision > 1,
         version: if is_reserved {
             String::new()

@@ -1,29 +1,80 @@
-//! The record of the CA that a tenant belongs to. It is written once, for the tenant's first client.
+//! The record of the CAs that a tenant belongs to: the trusted ones above its first client's
+//! certificate. A tenant without such a record has no owner yet.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Layout;
-use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, StoreError, View};
+use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, View};
 use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::str::FromStr;
 
-const META: &str = "ca";
+pub(crate) const META: &str = "ca";
+const HASH_BYTES: usize = 32;
 
-/// The SHA-256 hash of a CA's public key.
-pub(crate) type Owner = [u8; 32];
+/// The SHA-256 hash of a CA's public key in DER.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub(crate) struct CaKey(pub(crate) [u8; HASH_BYTES]);
 
-pub(crate) async fn load(view: &View, layout: &Layout) -> Result<Option<Owner>> {
-    let Some(record) = view.get(&layout.meta(META)).await? else {
-        return Ok(None);
-    };
-    let corrupt = |_| StoreError::Unreadable("the record of the tenant's CA is corrupt".into());
-    Ok(Some(Owner::try_from(&record[..]).map_err(corrupt)?))
+impl fmt::Display for CaKey {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&hex::encode(self.0))
+    }
 }
 
-/// Gives an instance to `owner`, unless it belongs to a CA already. Returns the one that has it.
-pub(crate) async fn claim(store: &Store, layout: &Layout, owner: Owner) -> Result<Owner> {
+impl FromStr for CaKey {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        const FORM: &str =
+            "expected the SHA-256 hash of a CA's public key, as 64 hexadecimal digits";
+        let mut hash = [0; HASH_BYTES];
+        hex::decode_to_slice(text, &mut hash).map_err(|_| FORM)?;
+        Ok(Self(hash))
+    }
+}
+
+impl From<CaKey> for String {
+    fn from(key: CaKey) -> Self {
+        key.to_string()
+    }
+}
+
+impl TryFrom<String> for CaKey {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        text.parse()
+    }
+}
+
+pub(crate) fn encode(owner: &[CaKey]) -> Bytes {
+    owner.iter().flat_map(|key| key.0).collect()
+}
+
+/// Returns the keys in a record. A part of a key at its end is padded, so that a malformed record
+/// admits no other client instead of leaving the tenant without an owner.
+pub(crate) fn decode(record: &[u8]) -> Vec<CaKey> {
+    let key_of = |bytes: &[u8]| {
+        let mut key = CaKey::default();
+        key.0[..bytes.len()].copy_from_slice(bytes);
+        key
+    };
+    record.chunks(HASH_BYTES).map(key_of).collect()
+}
+
+pub(crate) async fn load(view: &View, layout: &Layout) -> Result<Vec<CaKey>> {
+    let record = view.get(&layout.meta(META)).await?;
+    Ok(decode(&record.unwrap_or_default()))
+}
+
+/// Gives an instance to `owner`, unless it has one already. Returns the one that has it.
+pub(crate) async fn claim(store: &Store, layout: &Layout, owner: &[CaKey]) -> Result<Vec<CaKey>> {
     let key = layout.meta(META);
     let batch = Batch {
         id: BatchId::NOBODY,
-        ops: vec![Op::Set(key.clone(), Bytes::copy_from_slice(&owner))],
+        ops: vec![Op::Set(key.clone(), encode(owner))],
         guard: Some(Guard {
             key,
             expected: None,
@@ -31,20 +82,33 @@ pub(crate) async fn claim(store: &Store, layout: &Layout, owner: Owner) -> Resul
     };
 
     match store.apply(batch).await {
-        Ok(()) => Ok(owner),
+        Ok(()) => Ok(owner.to_vec()),
         Err(ApplyError::Conflict | ApplyError::Unknown) => {
             let view = store.view(Consistency::Linearizable).await?;
-            load(&view, layout).await?.ok_or(Error::Timeout)
+            let stored = load(&view, layout).await?;
+            if stored.is_empty() {
+                return Err(Error::Timeout);
+            }
+            Ok(stored)
         }
         Err(error) => Err(error.into()),
     }
 }
 
-/// Gives the new instance `copy` to the CA of the instance that it is about to replace.
-pub(crate) async fn pass_on(store: &Store, original: &Layout, copy: &Layout) -> Result<()> {
-    let view = store.view(Consistency::Linearizable).await?;
-    if let Some(owner) = load(&view, original).await? {
-        claim(store, copy, owner).await?;
+/// Gives an instance that no server has open to `owner`. Nothing changes if that is empty.
+pub(crate) async fn save(store: &Store, layout: &Layout, owner: &[CaKey]) -> Result<()> {
+    if owner.is_empty() {
+        return Ok(());
     }
-    Ok(())
+
+    let id = BatchId {
+        writer: crate::runtime::random::random(),
+        sequence: 0,
+    };
+    let batch = Batch {
+        id,
+        guard: None,
+        ops: vec![Op::Set(layout.meta(META), encode(owner))],
+    };
+    Ok(store.apply(batch).await?)
 }

@@ -23,7 +23,7 @@ pub struct CertificateNames {
     pub dns_names: Vec<String>,
     /// The URIs of its subject.
     pub uris: Vec<String>,
-    /// The CA that vouches for these names. Only [`Tls::accept`](super::Tls::accept) sets it.
+    /// The CAs that vouch for these names. Only [`Tls::accept`](super::Tls::accept) sets it.
     pub(crate) issuer: Issuer,
 }
 
@@ -42,6 +42,20 @@ impl CertificateNames {
             dns_names: owned(&names.dns_names),
             uris: owned(&names.uris),
             issuer: Issuer::default(),
+        }
+    }
+
+    /// Returns the names of a client that the only trusted CA has issued.
+    #[cfg(test)]
+    pub(crate) fn issued_to(common_name: &str) -> Self {
+        let keys = vec![Default::default()];
+        Self {
+            common_names: vec![common_name.to_owned()],
+            issuer: Issuer {
+                first_trusted: keys.clone(),
+                keys,
+            },
+            ..Self::default()
         }
     }
 

@@ -8,9 +8,10 @@
 //! of an issuer, so `Search` tries each of them, depth first, and one valid chain is enough.
 
 use super::errors::{date, refusal};
-use super::issuer::CaKey;
+use super::issuer::key_of;
 use super::policies;
 use super::x509::{Certificate, Role};
+use crate::mvcc::tenant::owner::CaKey;
 use std::time::Duration;
 use tokio_rustls::rustls::crypto::WebPkiSupportedAlgorithms;
 use tokio_rustls::rustls::pki_types::{
@@ -81,7 +82,7 @@ impl Roots {
         let mut problem = None;
         for (number, der) in (1..).zip(certificates) {
             let parsed = Certificate::parse(&der);
-            match parsed.map(|parsed| (parsed.subject.encoded.to_vec(), CaKey::of(&parsed))) {
+            match parsed.map(|parsed| (parsed.subject.encoded.to_vec(), key_of(&parsed))) {
                 Ok((subject, key)) => roots.push(Root { subject, key, der }),
                 Err(cause) => {
                     problem.get_or_insert(format!("certificate {number} is invalid: {cause}"));
@@ -102,14 +103,14 @@ impl Roots {
     }
 
     /// Succeeds if the first certificate of `presented` is trusted itself, or has a valid chain to a
-    /// trusted one through any of the others. Returns the key of the trusted one that is nearest.
+    /// trusted one through any of the others. Returns the keys at the ends of all such chains.
     pub(super) fn verify(
         &self,
         presented: &[Certificate<'_>],
         role: Role,
         now: UnixTime,
         algorithms: &WebPkiSupportedAlgorithms,
-    ) -> Result<CaKey, Error> {
+    ) -> Result<Vec<CaKey>, Error> {
         let [leaf, intermediates @ ..] = presented else {
             return Err(Error::NoCertificatesPresented);
         };
@@ -120,12 +121,12 @@ impl Roots {
             return Err(rejected(large, &large.key.problem().unwrap_or_default()));
         }
 
-        let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
+        let now = seconds(now);
         check_leaf_validity(leaf, now)?;
         check_form(leaf)?;
         // A certificate that is trusted itself needs no issuer.
         if self.0.iter().any(|root| *root.der == *leaf.encoded) {
-            return check_chain(&[leaf], role).map(|()| CaKey::of(leaf));
+            return check_chain(&[leaf], role).map(|()| vec![key_of(leaf)]);
         }
 
         let is_named_as_issuer = |root: &&Root| {
@@ -145,6 +146,7 @@ impl Roots {
             roots: &roots.collect::<Result<Vec<_>, _>>()?,
             intermediates,
             tried: 0,
+            ends: Vec::new(),
         };
 
         let found = search.extend(&mut vec![leaf]);
@@ -154,7 +156,45 @@ impl Roots {
             let cause = format!("it has more than {ISSUERS_MAX} possible issuers");
             return Err(rejected(leaf, &cause));
         }
-        found
+        found.map(|()| search.ends)
+    }
+
+    /// Adds to `keys` the trusted CAs that have signed their certificates, and those above them.
+    pub(super) fn with_cas_above(
+        &self,
+        mut keys: Vec<CaKey>,
+        now: UnixTime,
+        algorithms: &WebPkiSupportedAlgorithms,
+    ) -> Vec<CaKey> {
+        let search = Search {
+            role: Role::Client,
+            now: seconds(now),
+            algorithms,
+            roots: &[],
+            intermediates: &[],
+            tried: 0,
+            ends: Vec::new(),
+        };
+
+        let mut unvisited = keys.clone();
+        while let Some(key) = unvisited.pop() {
+            let with_key = self.0.iter().filter(|root| root.key == key);
+            let children = with_key.filter_map(|root| parse(&root.der).ok());
+            // A root names itself as its issuer, and many other roots may have the same name.
+            for child in children.filter(|child| child.issuer.encoded != child.subject.encoded) {
+                for root in &self.0 {
+                    if root.subject == child.issuer.encoded
+                        && !keys.contains(&root.key)
+                        && let Ok(issuer) = parse(&root.der)
+                        && search.check_issuer(&[&child], &issuer, true).is_ok()
+                    {
+                        keys.push(root.key);
+                        unvisited.push(root.key);
+                    }
+                }
+            }
+        }
+        keys
     }
 }
 
@@ -167,12 +207,14 @@ struct Search<'a> {
     intermediates: &'a [Certificate<'a>],
     /// The number of issuers tried on all branches.
     tried: usize,
+    /// The keys of the trusted certificates at which valid chains have ended.
+    ends: Vec<CaKey>,
 }
 
 impl<'a> Search<'a> {
     /// Tries every issuer of the last certificate of `chain`, and succeeds if one leads to a valid
     /// chain. Otherwise it returns the most specific error.
-    fn extend(&mut self, chain: &mut Vec<&'a Certificate<'a>>) -> Result<CaKey, Error> {
+    fn extend(&mut self, chain: &mut Vec<&'a Certificate<'a>>) -> Result<(), Error> {
         let child = chain[chain.len() - 1];
         let roots = self.roots.iter().map(|root| (root, true));
         let issuers = roots.chain(self.intermediates.iter().map(|issuer| (issuer, false)));
@@ -190,7 +232,7 @@ impl<'a> Search<'a> {
             let branch = self.check_issuer(chain, issuer, is_root).and_then(|()| {
                 chain.push(issuer);
                 let found = if is_root {
-                    check_chain(chain, self.role).map(|()| CaKey::of(issuer))
+                    check_chain(chain, self.role).map(|()| self.add_end(key_of(issuer)))
                 } else {
                     self.extend(chain)
                 };
@@ -202,6 +244,12 @@ impl<'a> Search<'a> {
             }
         }
         result
+    }
+
+    fn add_end(&mut self, key: CaKey) {
+        if !self.ends.contains(&key) {
+            self.ends.push(key);
+        }
     }
 
     /// Checks that `issuer` has signed the last certificate of `chain`, and was allowed to.
@@ -257,12 +305,12 @@ impl<'a> Search<'a> {
 /// Ranks the results of the branches of a search, of which the highest is returned. A wrong
 /// signature ranks below other errors: several CAs may have one name, so it often means only that
 /// another one is the issuer. That the real issuer has expired would be the more useful error.
-fn rank(result: &Result<CaKey, Error>) -> u8 {
+fn rank(result: &Result<(), Error>) -> u8 {
     match result {
         Err(Error::InvalidCertificate(CertificateError::UnknownIssuer)) => 0,
         Err(Error::InvalidCertificate(CertificateError::BadSignature)) => 1,
         Err(_) => 2,
-        Ok(_) => 3,
+        Ok(()) => 3,
     }
 }
 
@@ -287,6 +335,10 @@ fn check_leaf_validity(leaf: &Certificate<'_>, now: i64) -> Result<(), Error> {
         return Err(CertificateError::ExpiredContext { time, not_after }.into());
     }
     Ok(())
+}
+
+fn seconds(time: UnixTime) -> i64 {
+    i64::try_from(time.as_secs()).unwrap_or(i64::MAX)
 }
 
 fn unix(seconds: i64) -> UnixTime {

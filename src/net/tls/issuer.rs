@@ -3,49 +3,48 @@
 //! A CA is known by its public key, which it keeps when its certificate is renewed. Its name would
 //! not do, because tools such as kubeadm give every CA the same one. Nor would anything that a client's
 //! certificate says about its issuer, because another CA can say the same.
+//!
+//! A root and its issuing CAs are often trusted together, and the issuing CAs come and go. So a
+//! certificate is described by all trusted CAs above it, and not only by the nearest.
 
+use super::chain::Roots;
 use super::x509::Certificate;
+use super::{Ciphers, pem_file};
+use crate::mvcc::tenant::owner::CaKey;
 use aws_lc_rs::digest::{SHA256, digest};
-use std::fmt;
-use std::str::FromStr;
+use std::path::Path;
+use tokio_rustls::rustls::pki_types::UnixTime;
 
-const HASH_BYTES: usize = 32;
-
-/// The SHA-256 hash of a CA's public key in DER.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct CaKey(pub(crate) [u8; HASH_BYTES]);
-
-impl CaKey {
-    pub(super) fn of(certificate: &Certificate<'_>) -> Self {
-        let mut hash = [0; HASH_BYTES];
-        hash.copy_from_slice(digest(&SHA256, certificate.key.encoded).as_ref());
-        Self(hash)
-    }
-}
-
-impl fmt::Display for CaKey {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&hex::encode(self.0))
-    }
-}
-
-impl FromStr for CaKey {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        const FORM: &str =
-            "expected the SHA-256 hash of a CA's public key, as 64 hexadecimal digits";
-        let mut hash = [0; HASH_BYTES];
-        hex::decode_to_slice(text, &mut hash).map_err(|_| FORM)?;
-        Ok(Self(hash))
-    }
+pub(super) fn key_of(certificate: &Certificate<'_>) -> CaKey {
+    let mut key = CaKey::default();
+    let hash = digest(&SHA256, certificate.key.encoded);
+    key.0.copy_from_slice(hash.as_ref());
+    key
 }
 
 /// Where a client's certificate comes from.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Issuer {
-    /// The trusted CA with which the certificate was verified.
-    pub(crate) key: CaKey,
-    /// The first of the trusted CAs at that time.
-    pub(crate) first_trusted: CaKey,
+    /// The trusted CAs above the certificate, nearest first.
+    pub(crate) keys: Vec<CaKey>,
+    /// The first of the trusted CAs at that time, and those above it.
+    pub(crate) first_trusted: Vec<CaKey>,
+}
+
+/// Returns whether the CA file `trusted` has one of the CAs in the file `other`, or one above them.
+/// A file that cannot be read has none.
+pub(crate) fn trusts_any_of(trusted: &Path, other: &Path) -> bool {
+    let read = |path: &Path| {
+        let file = std::fs::read(path).unwrap_or_default();
+        pem_file::certificates(&file).unwrap_or_default()
+    };
+    let keys_in = |certificates| Vec::from_iter(Roots::new(certificates).0.keys());
+    let trusted = read(trusted);
+    let other = read(other);
+
+    let (both, _) = Roots::new([&trusted[..], &other[..]].concat());
+    let provider = Ciphers::default().provider();
+    let algorithms = &provider.signature_verification_algorithms;
+    let above_other = both.with_cas_above(keys_in(other), UnixTime::now(), algorithms);
+    keys_in(trusted).iter().any(|key| above_other.contains(key))
 }

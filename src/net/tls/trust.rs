@@ -155,18 +155,22 @@ impl Verifier {
     /// Returns the issuer of a client that has been accepted with `chain`. rustls cannot pass that on
     /// from the handshake, so the chain is verified again if there are several CAs.
     pub(super) fn issuer_of(&self, chain: &[CertificateDer<'_>]) -> Option<Issuer> {
-        let first_trusted = self.roots.keys().next()?;
-        let key = if self.roots.keys().all(|key| key == first_trusted) {
-            first_trusted
+        let algorithms = &self.provider.signature_verification_algorithms;
+        let now = UnixTime::now();
+        let first = self.roots.keys().next()?;
+        let keys = if self.roots.keys().all(|key| key == first) {
+            vec![first]
         } else {
             let presented = chain.iter().map(|der| chain::parse(der));
             let presented = presented.collect::<Result<Vec<_>, _>>().ok()?;
-            let algorithms = &self.provider.signature_verification_algorithms;
-            let now = UnixTime::now();
             let verified = self.roots.verify(&presented, Role::Client, now, algorithms);
             verified.ok()?
         };
-        Some(Issuer { key, first_trusted })
+
+        Some(Issuer {
+            keys: self.roots.with_cas_above(keys, now, algorithms),
+            first_trusted: self.roots.with_cas_above(vec![first], now, algorithms),
+        })
     }
 
     fn check_revocation(&self, presented: &[Certificate<'_>]) -> Result<(), Error> {

@@ -11,6 +11,7 @@ mod kamaji;
 mod killed;
 mod migration;
 mod operators;
+mod owners;
 mod recovery;
 mod rollback;
 mod switch;

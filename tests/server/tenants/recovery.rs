@@ -20,7 +20,7 @@ async fn value_in(client: &mut Client) -> String {
     String::from_utf8_lossy(&found.unwrap().into_inner().kvs[0].value).into_owned()
 }
 
-fn start_backup(site: &TenantServer) -> Server {
+pub(super) fn start_backup(site: &TenantServer) -> Server {
     let command = site.operator(&[
         "backup",
         "run",
@@ -31,7 +31,7 @@ fn start_backup(site: &TenantServer) -> Server {
     Server::run(command, ([127, 0, 0, 1], 0).into())
 }
 
-async fn wait_for_archived(site: &TenantServer, tenant: &str, value: &str) {
+pub(super) async fn wait_for_archived(site: &TenantServer, tenant: &str, value: &str) {
     let mut dump = site.operator(&["dump", "--backup=archive", "--tenant", &site.name(tenant)]);
     eventually(value, async || {
         String::from_utf8_lossy(&dump.output().unwrap().stdout).contains(value)
@@ -134,6 +134,7 @@ async fn lost_cluster_is_rebuilt_with_its_tenants_and_their_limits() {
         for flag in ["--backup", "--snapshot", "--restore-from", "migrate"] {
             let mut new = TenantServer::stopped(vec!["--store=raft".to_owned()]);
             new.mark = old.mark;
+            new.authority = old.authority.clone();
             if flag == "migrate" {
                 std::fs::rename(path("migrated"), new.directory.path().join("data")).unwrap();
                 new.start();
@@ -190,6 +191,7 @@ async fn lost_cluster_is_rebuilt_with_its_tenants_and_their_limits() {
             format!("--restore-from={}", path("archive").display()),
         ]);
         new.mark = old.mark;
+        new.authority = old.authority.clone();
         new.start();
         assert!(new.server.as_ref().unwrap().wait_for_log("ready to serve"));
         let refused = new.client("one").await.kv.range(everything()).await;
@@ -478,6 +480,7 @@ async fn idle_moment_outlasts_a_deletion_a_restore_and_a_damaged_neighbor() {
         format!("--restore-at={moment}"),
     ]);
     new.mark = site.mark;
+    new.authority = site.authority.clone();
     new.start();
     assert!(new.server.as_ref().unwrap().wait_for_log("ready to serve"));
     for tenant in ["deleted", "replaced"] {

@@ -109,10 +109,7 @@ async fn served(path: &str) -> (CertificateTenancy, Middleware, Request<Body>) {
     let services: ServiceFactory = Box::new(|_| Routes::default().into());
     let calls = Arc::new(Calls::new(Duration::MAX));
     let front = Middleware::new(Arc::new(tenants.clone()), calls, services);
-    let shown = CertificateNames {
-        common_names: vec!["one".to_owned()],
-        ..CertificateNames::default()
-    };
+    let shown = CertificateNames::issued_to("one");
     let origin = Origin {
         shown: Some(Arc::new(shown)),
         ..Origin::default()

@@ -18,10 +18,7 @@ use tokio::time::{Instant, sleep};
 
 fn origin(name: &str) -> Origin {
     Origin {
-        shown: Some(Arc::new(CertificateNames {
-            common_names: vec![name.to_owned()],
-            ..CertificateNames::default()
-        })),
+        shown: Some(Arc::new(CertificateNames::issued_to(name))),
         ..Origin::default()
     }
 }

@@ -11,10 +11,9 @@ mod closing;
 mod opening;
 
 use crate::error::{Error, Result};
-use crate::mvcc::tenant::owner;
+use crate::mvcc::tenant::owner::{self, CaKey};
 use crate::mvcc::{Instance, Options, Resources};
 use crate::net::origin::HeldInstance;
-use crate::net::tls::CaKey;
 use crate::peer::forward::ForwardReceiver;
 use crate::store::Store;
 use parking_lot::Mutex;
@@ -77,8 +76,8 @@ pub(super) struct Open {
     used: Instant,
     /// Whether the instance is suspended, so that only operators may use it.
     is_suspended: bool,
-    /// The CA that the instance belongs to, if this server knows of one.
-    owner: Option<CaKey>,
+    /// The CAs that the instance belongs to, if this server knows of any.
+    owner: Vec<CaKey>,
     slot: OwnedSemaphorePermit,
 }
 
@@ -152,18 +151,23 @@ impl Pool {
         Some(Ok((entry.instance.clone(), entry.held.clone())))
     }
 
-    /// Returns the CA that an open instance belongs to. If it has none yet, that becomes `issuer`.
-    pub(super) async fn owner_of(&self, instance: &Instance, issuer: CaKey) -> Result<CaKey> {
+    /// Returns the CAs that an open instance belongs to. If it has none yet, it gets `issuer`.
+    pub(super) async fn owner_of(
+        &self,
+        instance: &Instance,
+        issuer: &[CaKey],
+    ) -> Result<Vec<CaKey>> {
         let is_same = |entry: &&mut Open| entry.instance.open_id() == instance.open_id();
         let name = instance.name();
-        let known = (self.open.lock().get_mut(name).filter(is_same)).and_then(|entry| entry.owner);
-        if let Some(owner) = known {
-            return Ok(owner);
+        if let Some(entry) = self.open.lock().get_mut(name).filter(is_same)
+            && !entry.owner.is_empty()
+        {
+            return Ok(entry.owner.clone());
         }
 
-        let owner = CaKey(owner::claim(&self.store, instance.layout(), issuer.0).await?);
+        let owner = owner::claim(&self.store, instance.layout(), issuer).await?;
         if let Some(entry) = self.open.lock().get_mut(name).filter(is_same) {
-            entry.owner = Some(owner);
+            entry.owner.clone_from(&owner);
         }
         Ok(owner)
     }

@@ -5,10 +5,10 @@ use crate::error::{Error, Result};
 use crate::memory::Share;
 use crate::mvcc::Instance;
 use crate::mvcc::instance::open::{Found, repeat_if_deleted};
+use crate::mvcc::tenant::owner::CaKey;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::mvcc::tenant::{catalog, owner, replace, wanted};
 use crate::net::origin::HeldInstance;
-use crate::net::tls::CaKey;
 use crate::store::Consistency;
 use futures_util::{FutureExt, StreamExt};
 use std::future::pending;
@@ -25,7 +25,7 @@ struct Lookup<'a> {
     /// The stored instance, or `None` if it must be created.
     found: Option<Found>,
     is_suspended: bool,
-    owner: Option<CaKey>,
+    owner: Vec<CaKey>,
 }
 
 impl Pool {
@@ -127,7 +127,7 @@ impl Pool {
                     creation_permit,
                     found: None,
                     is_suspended: false,
-                    owner: None,
+                    owner: Vec::new(),
                 });
             }
             layout => layout?,
@@ -144,7 +144,7 @@ impl Pool {
             creation_permit: None,
             found: Some(found),
             is_suspended: suspension.is_some(),
-            owner: owner.map(CaKey),
+            owner,
         })
     }
 

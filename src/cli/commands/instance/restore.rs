@@ -38,7 +38,8 @@ const CHUNK_BYTES: u64 = 256 << 10;
 /// cancelled, which makes Kubernetes reload its caches.
 ///
 /// If the source has all tenants, the command takes the one with the same name, or the one that
-/// --tenant names. A new or empty instance gets the limits that the source has recorded.
+/// --tenant names. The instance gets the CA that the source has recorded, and if it is new or empty
+/// also the limits.
 #[derive(Debug, Args)]
 #[command(
     group = ArgGroup::new("source").required(true),
@@ -117,6 +118,8 @@ struct Prepared {
     bytes: u64,
     /// The default of `--bump-revision` for this source.
     default_bump: i64,
+    /// The time of the state, or `i64::MAX` if it is the latest of the source.
+    time_ms: i64,
 }
 
 #[derive(Debug, Serialize)]
@@ -152,7 +155,7 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
             may_replace: args.replace,
             bump: args.bump_revision.unwrap_or(prepared.default_bump),
             is_default_bump: args.bump_revision.is_none(),
-            settings: recorded.map(|recorded| recorded.settings()),
+            settings: recorded.map(|recorded| recorded.at(prepared.time_ms).settings()),
             total_bytes: prepared.bytes,
             ..RestoreTenantRequest::default()
         };
@@ -261,6 +264,7 @@ impl Source<'_> {
                     file,
                     bytes,
                     default_bump: BUMP_MARGIN,
+                    time_ms: i64::MAX,
                 })
             }
             #[cfg(feature = "backup")]
@@ -274,10 +278,15 @@ impl Source<'_> {
                 let restored =
                     backup::restore::restore(archive, identities, args.timeline, target, output);
                 let restored = restored.await?;
+                let time_ms = match (target.time_of_tenants(), args.timeline) {
+                    (Ok(time_ms), None) => time_ms,
+                    _ => restored.time.millis(),
+                };
                 Ok(Prepared {
                     description: restored.to_string(),
                     bytes: crate::copy::upstream::snapshot::database(&file)?.1,
                     default_bump: restored.bump_revision,
+                    time_ms,
                     file,
                 })
             }

@@ -34,6 +34,7 @@ use crate::mvcc::snapshot::tenant_restore::Settings;
 use crate::mvcc::snapshot::{
     Bump, Mirror, UNKNOWN_LEASE_SECONDS, copied_revision, has_copy_or_reserve,
 };
+use crate::mvcc::tenant::owner::{self, CaKey};
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::Backend;
 use crate::server::takeover::check_space_in;
@@ -192,6 +193,8 @@ struct Run<'a> {
 struct Migration<'a> {
     source: Upstream<'a>,
     target: &'a Target,
+    /// The CAs that the keyspace belongs to, if it is one of the source's tenants.
+    owner: &'a [CaKey],
     part: Part,
     /// The end of `--follow`, if this keyspace is followed by itself.
     cut_over: Option<&'a CutOver>,
@@ -307,6 +310,9 @@ impl<'a> Run<'a> {
         let mut migration = Migration {
             source,
             target: &target,
+            owner: settings
+                .as_ref()
+                .map_or(&[][..], |settings| &settings.owner[..]),
             part,
             cut_over: match part {
                 Part::Whole | Part::OwnKeyspace => self.cut_over,
@@ -326,7 +332,7 @@ impl<'a> Run<'a> {
                 .context("nothing was copied")?;
             is_restored.set(true);
             let report = migration.complete(filled.or(restored)).await?;
-            if let Some(settings) = settings {
+            if let Some(settings) = &settings {
                 settings.save(&target.store, &target.instance).await?;
             }
             anyhow::Ok(report)
@@ -420,11 +426,22 @@ impl Migration<'_> {
     /// Restores a snapshot of the source unless a copy already exists. Returns the number of
     /// changes restored.
     async fn restore_unless_copied(&mut self) -> Result<Option<usize>> {
-        if has_copy_or_reserve(&self.target.store, &self.target.instance).await? {
+        if self.has_copy_or_reserve().await? {
             return Ok(None);
         }
         let changes = download_and_restore(&mut self.source, self.target).await?;
         Ok(Some(changes))
+    }
+
+    /// Like [`has_copy_or_reserve`]. A reserved instance gets its owner at once, because a server can
+    /// open the copy as soon as it is restored, even if a later step fails.
+    async fn has_copy_or_reserve(&self) -> Result<bool> {
+        let target = self.target;
+        if has_copy_or_reserve(&target.store, &target.instance).await? {
+            return Ok(true);
+        }
+        owner::save(&target.store, &layout_of(target).await?, self.owner).await?;
+        Ok(false)
     }
 
     /// Copies the changes since the snapshot or the previous run, starting over if `--anew` allows.
@@ -455,7 +472,7 @@ impl Migration<'_> {
         let mut former = Mirror::open(store, &layout, self.source.cluster).await?;
         former.abandon().await?;
         // This call discards the abandoned copy, which is now incomplete.
-        has_copy_or_reserve(store, &self.target.instance).await?;
+        self.has_copy_or_reserve().await?;
 
         restore(self.target, snapshot).await
     }

@@ -1,4 +1,4 @@
-//! Copies all instances of a server with tenants, each under its own name and with its limits.
+//! Copies all instances of a server with tenants, each under its own name, with its limits and its CA.
 //!
 //! A server can have thousands of tenants, so `--follow` does not keep a watch for each. It copies
 //! their changes in *rounds*, one tenant after another. The last round is an ordinary run.

@@ -64,7 +64,9 @@ impl Contents {
             };
 
             ensure!(
-                part.recorded.is_some_and(|recorded| !recorded.is_own),
+                part.recorded
+                    .as_ref()
+                    .is_some_and(|recorded| !recorded.is_own),
                 "{rollback}: to restore that timeline, add --restore-at '{}'; to restore the newest \
                  one, add --restore-at latest",
                 rollback.time
@@ -403,7 +405,7 @@ async fn load_part(
     seen_revision: i64,
 ) -> Result<()> {
     let Part { name, recorded, .. } = part;
-    let is_tenant = recorded.is_some_and(|recorded| !recorded.is_own);
+    let is_tenant = recorded.as_ref().is_some_and(|recorded| !recorded.is_own);
     if matches!(target, Target::Revision(_)) && recorded.is_some() {
         bail!("each tenant has its own revisions: give --restore-at a time");
     }
@@ -435,7 +437,7 @@ async fn load_part(
 
     let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
     if let Some(recorded) = recorded {
-        TenantSettings::from(recorded.settings())
+        TenantSettings::from(recorded.at(target.time_of_tenants()?).settings())
             .save(store, name)
             .await?;
     }

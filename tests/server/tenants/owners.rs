@@ -1,0 +1,198 @@
+//! Tests which CA a tenant belongs to, under a hierarchy of CAs and after its keys have been copied.
+
+use super::*;
+
+const DENIED: Result<bool, Code> = Err(Code::PermissionDenied);
+
+/// Replaces the file of trusted CAs, which the server reads again for the next connection.
+fn trust(site: &TenantServer, authorities: &[&CertificateAuthority]) {
+    assert!(site.server.as_ref().unwrap().wait_for_log("ready to serve"));
+    let file = String::from_iter(authorities.iter().map(|authority| authority.pem()));
+    std::fs::write(site.directory.path().join("authority.pem"), file).unwrap();
+}
+
+async fn write(site: &TenantServer, name: &str, issuer: &CertificateAuthority) {
+    let mut client = Client::over(site.channel_as(name, issuer).await);
+    client.kv.put(put_request("a", SECRET)).await.unwrap();
+}
+
+/// Returns whether a new client of `issuer` finds any key.
+async fn read(
+    site: &TenantServer,
+    name: &str,
+    issuer: &CertificateAuthority,
+) -> Result<bool, Code> {
+    let mut client = Client::over(site.channel_as(name, issuer).await);
+    match client.kv.range(everything()).await {
+        Ok(response) => Ok(response.get_ref().count > 0),
+        Err(status) => Err(status.code()),
+    }
+}
+
+#[tokio::test]
+async fn issuing_cas_count_as_one_with_their_trusted_root() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let root = &site.authority;
+    let old = root.intermediate("old");
+    let new = root.intermediate("new");
+    // Its certificate names the same issuer as the others do, but has another root's signature.
+    let foreign = CertificateAuthority::new().intermediate("old");
+
+    trust(&site, &[&old, root]);
+    write(&site, "one", &old).await;
+    for file in [
+        &[&old, root][..],
+        &[root, &old],
+        &[root],
+        &[&new, root, &foreign],
+        &[&old, &new, root],
+    ] {
+        trust(&site, file);
+        for issuer in [&old, &new] {
+            assert_eq!(read(&site, "one", issuer).await, Ok(true));
+            assert_eq!(read(&site, "operator", issuer).await, Ok(false));
+        }
+    }
+
+    trust(&site, &[root, &foreign]);
+    assert_eq!(read(&site, "one", &foreign).await, DENIED);
+    assert_eq!(read(&site, "operator", &foreign).await, DENIED);
+
+    // Without their root, the issuing CAs are apart, and the tenant stays with its own.
+    trust(&site, &[&old, &new]);
+    assert_eq!(read(&site, "one", &old).await, Ok(true));
+    assert_eq!(read(&site, "one", &new).await, DENIED);
+    assert_eq!(read(&site, "operator", &new).await, DENIED);
+}
+
+#[cfg(feature = "backup")]
+#[tokio::test]
+async fn tenant_keeps_its_ca_in_another_cluster() {
+    for (old, _fdb) in TenantServer::apart("a tenant's CA in a copy of FoundationDB", &[]) {
+        let other = CertificateAuthority::new();
+        let one = old.name("one");
+        write(&old, &one, &old.authority).await;
+        let mut backup = recovery::start_backup(&old);
+        recovery::wait_for_archived(&old, "one", SECRET).await;
+        assert!(backup.terminate().success(), "{}", backup.log());
+        old.operate(&["backup", "restore", "archive", "unpacked"], 0);
+        old.operate(&["snapshot", "save", "snapshots"], 0);
+        old.operate(&["migrate", "--data-dir=migrated"], 0);
+
+        for (way, source) in [
+            ("--snapshot", "snapshots"),
+            ("--snapshot", "unpacked"),
+            ("--backup", "archive"),
+            ("--restore-from", "archive"),
+            ("migrate", "migrated"),
+        ] {
+            let source = old.directory.path().join("operator").join(source);
+            let flag = format!("{way}={}", source.display());
+            let mut new = TenantServer::stopped(vec!["--store=raft".to_owned()]);
+            new.mark = old.mark;
+            new.authority = old.authority.clone();
+            match way {
+                "migrate" => std::fs::rename(source, new.directory.path().join("data")).unwrap(),
+                "--restore-from" => new.store.extend(["--cluster-size=1".into(), flag.clone()]),
+                _ => {}
+            }
+
+            new.start();
+            trust(&new, &[&new.authority, &other]);
+            if matches!(way, "--snapshot" | "--backup") {
+                new.operate(&["instance", "restore", "--all-tenants", &flag], 0);
+            }
+            assert_eq!(read(&new, &one, &other).await, DENIED, "{flag}");
+            assert_eq!(read(&new, &one, &new.authority).await, Ok(true), "{flag}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn restored_keys_bring_their_ca_to_any_instance() {
+    for (site, _fdb) in TenantServer::apart("a restored tenant's CA on FoundationDB", &[]) {
+        let other = CertificateAuthority::new();
+        trust(&site, &[&site.authority, &other]);
+        write(&site, "one", &site.authority).await;
+        site.operate(&["snapshot", "save", "all"], 0);
+
+        // The other CA's clients have taken two names, and one of them stays connected.
+        write(&site, "written", &other).await;
+        let mut waiting = Client::over(site.channel_as("empty", &other).await);
+        waiting.kv.range(everything()).await.unwrap();
+
+        for name in ["new", "empty", "written"] {
+            let source = ["--snapshot=all", "--tenant=one", "--replace"];
+            site.operate(&[&["instance", "restore", name], &source[..]].concat(), 0);
+            assert_eq!(read(&site, name, &other).await, DENIED, "{name}");
+            assert_eq!(read(&site, name, &site.authority).await, Ok(true), "{name}");
+        }
+        eventually("the connected client is refused", async || {
+            match waiting.kv.range(everything()).await {
+                Ok(response) => assert_eq!(response.get_ref().count, 0),
+                Err(status) => return status.code() == Code::PermissionDenied,
+            }
+            false
+        })
+        .await;
+
+        // A single file names no CA, so it can hand the keys over.
+        write(&site, "heir", &other).await;
+        let file = "--snapshot=all/tenants/one.db";
+        site.operate(&["instance", "restore", "heir", file, "--replace"], 0);
+        assert_eq!(read(&site, "heir", &site.authority).await, DENIED);
+        assert_eq!(read(&site, "heir", &other).await, Ok(true));
+    }
+}
+
+#[cfg(feature = "backup")]
+#[tokio::test]
+async fn earlier_state_belongs_to_the_ca_that_had_the_name_then() {
+    let site = TenantServer::on(vec!["--store=raft".to_owned()]);
+    let other = CertificateAuthority::new();
+    trust(&site, &[&site.authority, &other]);
+    let one = site.name("one");
+    write(&site, &one, &site.authority).await;
+    let mut backup = recovery::start_backup(&site);
+    recovery::wait_for_archived(&site, "one", SECRET).await;
+    assert!(backup.terminate().success(), "{}", backup.log());
+
+    site.operate(&["instance", "delete", &one, "--yes"], 0);
+    let mut heir = Client::over(site.channel_as(&one, &other).await);
+    heir.kv.put(put_request("a", "later")).await.unwrap();
+    let mut backup = recovery::start_backup(&site);
+    recovery::wait_for_archived(&site, "one", "later").await;
+    assert!(backup.terminate().success(), "{}", backup.log());
+
+    for (name, state, owner, stranger) in [
+        ("first", "--timeline=1", &site.authority, &other),
+        ("latest", "--at=latest", &other, &site.authority),
+    ] {
+        let source = ["--backup=archive", "--tenant", &one, state];
+        site.operate(&[&["instance", "restore", name], &source[..]].concat(), 0);
+        assert_eq!(read(&site, name, stranger).await, DENIED, "{name}");
+        assert_eq!(read(&site, name, owner).await, Ok(true), "{name}");
+    }
+}
+
+#[tokio::test]
+async fn stored_manifest_with_owners_is_read() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    write(&site, "one", &site.authority).await;
+    site.operate(&["snapshot", "save", "sample"], 0);
+    let formats = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/formats");
+    let manifest = site.directory.path().join("operator/sample/tenants.json");
+    std::fs::copy(formats.join("tenants-1-owners.json"), manifest).unwrap();
+
+    let restore = [
+        "instance",
+        "restore",
+        "one",
+        "--snapshot=sample",
+        "--replace",
+    ];
+    site.operate(&restore, 0);
+    assert_eq!(read(&site, "one", &site.authority).await, DENIED);
+    let advice = format!("--instances-ca-rotations {}=", "cd".repeat(32));
+    assert!(site.server.as_ref().unwrap().wait_for_log(&advice));
+}
