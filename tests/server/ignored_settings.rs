@@ -2,6 +2,7 @@
 //! another port would bypass one.
 #![allow(clippy::unwrap_used)]
 
+use crate::support::ca::CertificateAuthority;
 use crate::support::server::{Server, free_port};
 use crate::support::{self, KVTOOL};
 use kvtool::error::EXIT_USAGE;
@@ -132,6 +133,35 @@ fn variable_that_is_meant_as_a_setting_is_not_ignored() {
         ("--instances-size=1GiB", "requires --instance-from"),
     ] {
         assert_refused(words, advice);
+    }
+}
+
+#[test]
+fn peers_must_not_trust_the_tenants_ca_through_any_file() {
+    let directory = tempfile::tempdir().unwrap();
+    let root = CertificateAuthority::new();
+    let tenants = root.intermediate("tenants").pem();
+    let peers = root.intermediate("peers").pem();
+    let tenants_file = directory.path().join("tenants");
+    let peers_file = directory.path().join("peers");
+    let words = format!(
+        "{HTTPS} {PEER_TLS} --instance-from=client-cert --cert-file=c --key-file=k \
+         --trusted-ca-file={} --peer-trusted-ca-file={}",
+        tenants_file.display(),
+        peers_file.display()
+    );
+    let trust = |for_tenants: &str, for_peers: &str| {
+        std::fs::write(&tenants_file, for_tenants).unwrap();
+        std::fs::write(&peers_file, for_peers).unwrap();
+    };
+
+    for for_peers in [tenants.clone(), peers.clone() + &tenants, root.pem()] {
+        trust(&tenants, &for_peers);
+        assert_refused(&words, "use another CA");
+    }
+    for for_tenants in [tenants, root.pem(), CertificateAuthority::new().pem()] {
+        trust(&for_tenants, &peers);
+        assert_eq!(refusal(&words), None);
     }
 }
 

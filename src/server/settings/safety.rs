@@ -5,7 +5,7 @@ use super::layers::{Layers, Source};
 use super::table::*;
 use super::{Backend, HostUrl, Settings, tls};
 use crate::error::UsageError;
-use crate::net::tls::Side;
+use crate::net::tls::{Side, trusts_any_of};
 
 type Check = fn(&Layers, &Settings) -> Option<UsageError>;
 
@@ -129,11 +129,15 @@ fn open_peer_port(layers: &Layers, settings: &Settings) -> Option<UsageError> {
 fn tenants_as_peers(layers: &Layers, settings: &Settings) -> Option<UsageError> {
     let cluster = settings.cluster.as_ref()?;
     let peers = cluster.tls.as_ref()?;
-    let has_tenants_ca =
-        settings.tenants.is_some() && peers.authorities == settings.tls.as_ref()?.authorities;
     let admits_any_name = peers.allowed_names.is_empty() && peers.allowed_hosts.is_empty();
     let is_local = cluster.listen.iter().all(HostUrl::is_on_this_machine);
-    if !has_tenants_ca || !admits_any_name || is_local || cluster.allows_any_peer {
+    if settings.tenants.is_none() || !admits_any_name || is_local || cluster.allows_any_peer {
+        return None;
+    }
+
+    let peer_cas = peers.authorities.as_ref()?;
+    let tenant_cas = settings.tls.as_ref()?.authorities.as_ref()?;
+    if peer_cas != tenant_cas && !trusts_any_of(peer_cas, tenant_cas) {
         return None;
     }
     Some(layers.get(PEER_TRUSTED_CA_FILE).refuse(
