@@ -199,6 +199,23 @@ async fn no_process_outlasts_a_deleted_lock_or_a_killed_kvtool() {
     }
 }
 
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread")]
+async fn a_child_with_a_process_group_of_its_own_is_stopped_too() {
+    // The last command keeps the shell from replacing itself with `timeout`.
+    const SCRIPT: &str = "timeout 200 sh -c 'echo $ETCD_LOCK_KEY; sleep 30; echo survived'; true";
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    for signal in [None, Some("TERM"), Some("KILL")] {
+        let mut holder = Running::start(lock(&keyspace, SCRIPT));
+        let key = holder.line();
+        match signal {
+            Some(name) => holder.signal(name),
+            None => keyspace.delete(&key).await,
+        }
+        assert_eq!(holder.finish().1, "", "{signal:?}");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_contender_whose_key_is_deleted_does_not_run_its_command() {
     let keyspace = Keyspace::new(&Program::subject()).await;

@@ -1,13 +1,14 @@
 //! Runs the command of a lock, and makes sure that none of its processes outlasts the lock.
 //!
-//! The command leads a session of its own, so one signal reaches its children too. A mere process
-//! group would do for that, but the terminal would stop it when it reads its input. Signals for
-//! kvtool's group, such as Ctrl-C, do not reach the session, so kvtool passes them on.
+//! The command leads a session of its own, in which its children stay even if they start process
+//! groups. Signals for kvtool's group, such as Ctrl-C, do not reach the session, so kvtool passes
+//! them on.
 
 #![allow(unsafe_code)]
 
+use super::session::{KILL_SCRIPT, Session};
 use crate::cli::commands::child::EndSignals;
-use rustix::process::{Pid, Signal, kill_process_group, setsid, test_kill_process_group};
+use rustix::process::{Pid, Signal, setsid};
 use std::io;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
@@ -20,29 +21,29 @@ use tokio::time::{Instant, sleep, timeout_at};
 const CHILDREN_GRACE: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// A process that kills the command if kvtool dies, even by SIGKILL. It reads the command's process
-/// group from a pipe, and then waits until the end of kvtool closes that pipe.
+/// A process that kills the command if kvtool dies, even by SIGKILL. It reads the command's session
+/// from a pipe, and then waits until the end of kvtool closes that pipe.
 pub(super) struct Guard(Child);
 
 impl Guard {
-    const SCRIPT: &str =
-        r#"trap '' HUP INT QUIT TERM; read -r group || exit; read -r _; kill -s KILL -- "-$group""#;
+    const WAIT_SCRIPT: &str = "trap '' HUP INT QUIT TERM; read -r session || exit; read -r _";
 
     pub(super) fn start() -> io::Result<Self> {
         // Ctrl-Z would stop the renewals but not the command. A handler, which stays installed after
         // the listener is dropped, keeps it from stopping kvtool.
         drop(signal(SignalKind::from_raw(libc::SIGTSTP))?);
 
+        let script = [Self::WAIT_SCRIPT, KILL_SCRIPT].join("\n");
         let mut shell = Command::new("/bin/sh");
-        shell.args(["-c", Self::SCRIPT]).stdin(Stdio::piped());
+        shell.arg("-c").arg(script).stdin(Stdio::piped());
         shell.stdout(Stdio::null()).stderr(Stdio::null());
         // In a group of its own, it survives a SIGKILL for kvtool's group.
         shell.process_group(0).spawn().map(Self)
     }
 
-    async fn watch(&mut self, group: Pid) -> io::Result<()> {
+    async fn watch(&mut self, session: Session) -> io::Result<()> {
         let pipe = self.0.stdin.as_mut().ok_or(io::ErrorKind::BrokenPipe)?;
-        let line = format!("{}\n", group.as_raw_nonzero());
+        let line = format!("{}\n", session.0.as_raw_nonzero());
         pipe.write_all(line.as_bytes()).await
     }
 
@@ -55,7 +56,7 @@ impl Guard {
 
 pub(super) struct Job {
     child: Child,
-    group: Pid,
+    session: Session,
     guard: Guard,
 }
 
@@ -64,15 +65,15 @@ impl Job {
         // SAFETY: The closure makes one system call, and neither allocates nor takes a lock.
         unsafe { command.pre_exec(|| setsid().map(drop).map_err(io::Error::from)) };
         let child = command.spawn()?;
-        let group = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
-        let group = group.ok_or_else(|| io::Error::other("it has no process ID"))?;
+        let leader = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
+        let session = Session(leader.ok_or_else(|| io::Error::other("it has no process ID"))?);
 
         let mut job = Self {
             child,
-            group,
+            session,
             guard,
         };
-        if let Err(error) = job.guard.watch(group).await {
+        if let Err(error) = job.guard.watch(session).await {
             job.stop(Instant::now()).await;
             return Err(error);
         }
@@ -88,7 +89,7 @@ impl Job {
                 biased;
                 signal = signals.next() => {
                     was_signalled = true;
-                    self.send(signal);
+                    self.session.send(signal);
                 }
                 status = self.child.wait() => break status?,
             }
@@ -103,7 +104,7 @@ impl Job {
 
     /// Asks all processes to end, and kills those that are left at `kill_at`.
     pub(super) async fn stop(&mut self, kill_at: Instant) {
-        self.send(Signal::TERM);
+        self.session.send(Signal::TERM);
         self.kill_remains(kill_at).await;
         // Whatever the status is, the caller reports why it has stopped the command.
         let _ = self.child.wait().await;
@@ -112,19 +113,14 @@ impl Job {
 
     async fn kill_remains(&mut self, kill_at: Instant) {
         let all_ended = async {
-            // The command stays in its group until it has been waited for.
+            // The command stays in its session until it has been waited for.
             let _ = self.child.wait().await;
-            while test_kill_process_group(self.group).is_ok() {
+            while self.session.has_processes() {
                 sleep(POLL_INTERVAL).await;
             }
         };
         if timeout_at(kill_at, all_ended).await.is_err() {
-            self.send(Signal::KILL);
+            self.session.send(Signal::KILL);
         }
-    }
-
-    fn send(&self, signal: Signal) {
-        // This fails if all processes have ended, or have changed their user.
-        let _ = kill_process_group(self.group, signal);
     }
 }

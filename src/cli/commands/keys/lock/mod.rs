@@ -4,7 +4,7 @@
 //! holds the lock or leads the election, and the others wait in the order of their creation.
 //!
 //! - `elect`: `kvtool elect`.
-//! - `job`: runs a command, and stops all of its processes.
+//! - `job`: runs a command, and stops all of its processes, which `session` finds.
 //! - `contender`: waits for the lock, and notices when it is lost.
 //! - `lease`: keeps a lease alive, and knows how long it certainly lasts.
 //! - `connection`: repeats requests through an outage.
@@ -14,6 +14,7 @@ mod contender;
 pub(crate) mod elect;
 mod job;
 mod lease;
+mod session;
 
 use super::parse_ttl;
 use super::print::{PrintArgs, Printer};
