@@ -217,6 +217,28 @@ async fn a_child_with_a_process_group_of_its_own_is_stopped_too() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_changed_password_is_named_as_the_cause_of_a_lost_lock() {
+    let mut keyspace = Keyspace::with_cheap_passwords(&Program::Kvtool).await;
+    keyspace.run(&["user", "add", "job:old"]);
+    keyspace.run(&["user", "grant-role", "job", "root"]);
+    keyspace.client.enable_auth().await;
+
+    let script = "echo started; sleep 100";
+    let args = ["lock", "l", "--user=job:old", "--", "sh", "-c", script];
+    let mut holder = Running::start(at(&keyspace.server.endpoint(), &args));
+    holder.line();
+    keyspace.run(&[
+        "user",
+        "passwd",
+        "job",
+        "--new-user-password=new",
+        "--user=job:old",
+    ]);
+    let (_, _, errors) = holder.finish();
+    assert!(errors.contains("password"), "{errors}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_contender_whose_key_is_deleted_does_not_run_its_command() {
     let keyspace = Keyspace::new(&Program::subject()).await;
     let mut holder = Running::start(lock(&keyspace, STUBBORN));

@@ -3,7 +3,7 @@
 use crate::cli::commands::keys::watch;
 use crate::client::diagnosis::requiring_leader;
 use crate::client::kine::{self, Kine};
-use crate::client::{Client, Dialer};
+use crate::client::{Client, Dialer, is_denied};
 use crate::error::retry::{Backoff, COMMAND_PAUSE, may_succeed_later};
 use crate::pb::etcdserverpb::{
     RangeRequest, RangeResponse, ResponseHeader, TxnRequest, TxnResponse, WatchCreateRequest,
@@ -16,6 +16,8 @@ use tonic::Status;
 pub(super) struct Connection<'a> {
     dialer: &'a Dialer,
     pub(super) client: Client,
+    /// Whether a server has rejected the login of the last attempt to fail over.
+    pub(super) is_locked_out: bool,
 }
 
 impl<'a> Connection<'a> {
@@ -26,13 +28,21 @@ impl<'a> Connection<'a> {
                 "the server is kine, which has no locks or elections"
             ));
         }
-        Ok(Self { dialer, client })
+        Ok(Self {
+            dialer,
+            client,
+            is_locked_out: false,
+        })
     }
 
     /// Continues with the next endpoint that responds, if there is one.
     pub(super) async fn fail_over(&mut self) {
-        if let Ok(client) = self.dialer.connect_behind(&self.client).await {
-            self.client = client;
+        match self.dialer.connect_behind(&self.client).await {
+            Ok(client) => {
+                self.client = client;
+                self.is_locked_out = false;
+            }
+            Err(error) => self.is_locked_out = error.downcast_ref().is_some_and(is_denied),
         }
     }
 

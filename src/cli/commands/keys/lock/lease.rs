@@ -86,10 +86,13 @@ impl<'a> Lease<'a> {
                     return Loss::immediate(refusal("its lease was revoked or has expired"));
                 }
                 Err(_) => {
-                    let cause = format!(
-                        "its lease could not be renewed in time ({problem}): a longer --ttl \
-                         outlasts a longer outage"
-                    );
+                    let advice = if self.connection.is_locked_out {
+                        "the server no longer accepts the password, so give the current one"
+                    } else {
+                        "a longer --ttl outlasts a longer outage"
+                    };
+                    let cause =
+                        format!("its lease could not be renewed in time ({problem}): {advice}");
                     return Loss {
                         cause: ConnectError::new(cause).into(),
                         kill_at: self.renewed_at + self.share(KILL_AT),
