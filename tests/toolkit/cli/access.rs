@@ -119,6 +119,12 @@ async fn ensure_gives_one_prefix_and_changes_only_what_differs() {
             assert!(code == 4 && error.contains("cannot get one"), "{error}");
         }
 
+        let unchanged = keyspace.ensure("worker --prefix /work/ --no-password");
+        assert_eq!(unchanged, json!([]));
+        let line = format!("user ensure shop --prefix /shop/ --no-password {ROOT}");
+        let (code, _, error) = keyspace.fail(&words(&line));
+        assert!(code == 4 && error.contains("has a password"), "{error}");
+
         // An interrupted run may have left only the user.
         keyspace.as_root("user add jobs:one");
         let changes = keyspace.ensure("jobs --prefix /jobs/ --new-user-password one");

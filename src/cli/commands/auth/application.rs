@@ -188,6 +188,8 @@ impl Existing {
                     changes.push("set-password");
                 }
             }
+        } else {
+            refuse_password(client, name).await?;
         }
 
         if self.permissions.is_none() {
@@ -203,6 +205,18 @@ impl Existing {
             changes.push("grant-role");
         }
         Ok(changes)
+    }
+}
+
+/// Fails if a user has a password. Only a login shows that, so authentication must be enabled.
+async fn refuse_password(client: &Client, name: &str) -> Result<()> {
+    let login = requests::log_in(client, name, "").await;
+    match login.context("cannot check the user's password")? {
+        Login::NoPassword | Login::Disabled => Ok(()),
+        Login::Accepted | Login::Rejected => bail!(refusal(
+            "the user has a password, which cannot be removed: omit --no-password, or delete the \
+             user first"
+        )),
     }
 }
 
