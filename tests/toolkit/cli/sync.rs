@@ -106,6 +106,7 @@ async fn a_doubtful_sync_changes_nothing() {
         (&whole.repeat(2), "--sync=/app/", 2, "earlier record"),
         (&whole, "--sync=/ --rewrite-prefix=/app/=/", 2, "overlap"),
         (&record("/locks/other"), "--sync=/locks/", 4, "has a lease"),
+        (&record("/locks/held"), "--sync=/locks/", 4, "has a lease"),
         (
             &record("/registry/x"),
             "--sync=/registry/ --max-deletes=9",
@@ -127,6 +128,34 @@ async fn a_doubtful_sync_changes_nothing() {
     let input = keyspace.input(&record("/locks/other"));
     keyspace.run(&["load", &input, "--yes", "--sync=/locks/", "--force"]);
     assert_eq!(keyspace.map()["/locks/held"], Value::Null);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sync_deletes_a_copy_whose_lease_it_has_granted() {
+    for program in programs("load --sync with leases") {
+        let mut keyspace = Keyspace::new(&program).await;
+        let sync = |keyspace: &Keyspace| {
+            let dump = keyspace.input(&keyspace.run(&["dump", "--prefix=/a/"]));
+            keyspace.run(&[
+                "load",
+                &dump,
+                "--rewrite-prefix=/a/=/b/",
+                "--sync=/b/",
+                "--yes",
+            ]);
+        };
+        keyspace.put("/a/color", "blue").await;
+        keyspace.put_leased("/a/paused", "yes", 7).await;
+        sync(&keyspace);
+        assert!(keyspace.json(&["dump", "/b/paused"])["lease"].is_string());
+
+        keyspace.delete("/a/paused").await;
+        sync(&keyspace);
+        assert_eq!(
+            keyspace.map(),
+            json!({"/a/color": "blue", "/b/color": "blue"})
+        );
+    }
 }
 
 /// Changes `key` while a sync waits for its confirmation.

@@ -21,6 +21,15 @@ use std::hash::{BuildHasher, RandomState};
 
 /// The maximum number of keys with a lease. Each takes about 20 bytes of memory, and each lease 100.
 const LEASED_KEYS_MAX: usize = 20_000_000;
+/// The first two bytes of a substitute's ID, which are the letters `ld`.
+const SUBSTITUTE_MARK: i64 = 0x6c64;
+/// The number of bits of the ID that follow the mark.
+const SUBSTITUTE_BITS: u32 = 48;
+
+/// Returns whether a client may be renewing this lease. None renews a substitute.
+pub(super) fn may_have_holder(lease: i64) -> bool {
+    lease != 0 && lease >> SUBSTITUTE_BITS != SUBSTITUTE_MARK
+}
 
 /// The leases that a dump has.
 #[derive(Default)]
@@ -160,7 +169,7 @@ impl Leases {
     fn substitute(&self, id: i64) -> i64 {
         let hash = digest(&SHA256, format!("{id} {}", self.destination).as_bytes());
         let bits = i64::from_be_bytes(hash.as_ref().first_chunk().copied().unwrap_or_default());
-        (bits & i64::MAX).max(1)
+        (SUBSTITUTE_MARK << SUBSTITUTE_BITS) | (bits & ((1 << SUBSTITUTE_BITS) - 1))
     }
 }
 

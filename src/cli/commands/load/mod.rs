@@ -156,7 +156,8 @@ pub struct LoadArgs {
     /// kube-controller-manager before you use it.
     /// The flag also allows objects that are probably, but not certainly, unreadable.
     ///
-    /// With --sync and --move, it allows deleting Kubernetes objects and keys that have a lease.
+    /// With --sync and --move, it allows deleting Kubernetes objects and keys that have a lease, and
+    /// overwriting a key so that it loses its lease.
     #[arg(long)]
     force: bool,
     #[command(flatten)]

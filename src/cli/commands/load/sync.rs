@@ -5,6 +5,7 @@
 
 use super::cluster::Cluster;
 use super::input::{Entry, Rules};
+use super::leases::may_have_holder;
 use super::removal::{self, Doomed};
 use super::rewrite::Rewrite;
 use super::writer::{Compared, Writer};
@@ -152,17 +153,16 @@ fn check_place(key: &[u8], old_key: Option<&[u8]>, prefix: &str) -> Result<(), S
 pub(super) struct Plan {
     doomed: Vec<Doomed>,
     pub(super) compared: Option<Compared>,
-    /// The first of the keys that has a lease, and the first that kube-apiserver reads.
+    /// The first key that the load would take from a client's lease, by a delete or a write.
     leased: Option<String>,
+    /// The first of the doomed keys that kube-apiserver reads.
     object: Option<String>,
 }
 
 impl Plan {
     async fn add(&mut self, kv: &KeyValue, cluster: &mut Cluster<'_>) -> Result<()> {
         self.doomed.push(kv.into());
-        if kv.lease != 0 {
-            self.leased.get_or_insert_with(|| quoted(&kv.key));
-        }
+        self.note_loss_of_lease(kv);
 
         let may_be_object = self.object.is_none() && !cluster.writer.is_service();
         if may_be_object
@@ -174,7 +174,13 @@ impl Plan {
         Ok(())
     }
 
-    /// Fails if a key belongs to a program that would not expect its deletion.
+    fn note_loss_of_lease(&mut self, kv: &KeyValue) {
+        if may_have_holder(kv.lease) {
+            self.leased.get_or_insert_with(|| quoted(&kv.key));
+        }
+    }
+
+    /// Fails if a key belongs to a program that would not expect its loss.
     fn refuse_keys_in_use(&self) -> Result<()> {
         let problem = match (&self.object, &self.leased) {
             (Some(key), _) => format!(
@@ -187,7 +193,7 @@ impl Plan {
             (None, None) => return Ok(()),
         };
         bail!(refusal(&format!(
-            "{problem}, or add --force to delete it anyway"
+            "{problem}, or add --force to go on anyway"
         )))
     }
 
@@ -256,6 +262,10 @@ impl Planner<'_> {
                     Some(entry) if writer.has_same(&stored, &entry) => {}
                     Some(entry) => {
                         overwritten += 1;
+                        // Another lease is normal in a repeated copy, and the key still expires.
+                        if entry.lease == 0 {
+                            plan.note_loss_of_lease(&stored);
+                        }
                         if let Compared::Values(versions) = &mut compared {
                             versions.insert(entry.key.clone(), Version::of(&stored.value));
                         }
