@@ -205,8 +205,12 @@ async fn a_move_deletes_only_the_keys_that_it_has_copied() {
             error
         };
 
-        let nested = ["load", &dump, "--rewrite-prefix=/old=/older", "--move"];
+        let nested = ["load", &dump, "--rewrite-prefix=/old/=/old/er/", "--move"];
         assert!(refusal(&keyspace, &nested).contains("overlap"));
+        for open_ended in ["--rewrite-prefix=/old=/a/", "--rewrite-prefix=/old/=/a"] {
+            let error = refusal(&keyspace, &["load", &dump, open_ended, "--move"]);
+            assert!(error.contains("separator"), "{error}");
+        }
         assert!(refusal(&keyspace, &rename).contains("--overwrite"));
         keyspace.delete("/new/b").await;
         keyspace.put("/old/b", "2").await;

@@ -53,7 +53,8 @@ pub(super) struct SyncArgs {
     max_deletes: Option<u32>,
     /// Afterwards, delete the old keys of --rewrite-prefix from this server
     ///
-    /// An old key is deleted only if it still has the value that was copied.
+    /// Both prefixes must end in a separator. An old key is deleted only if it still has the value
+    /// that was copied.
     #[arg(
         long = "move",
         requires = "rewrite_prefix",
@@ -82,14 +83,23 @@ impl SyncArgs {
         self.sync_prefix.is_some() || self.is_move
     }
 
-    /// Fails if a repeated `--move` would take the new keys for old ones.
+    /// Fails if `--move` would take a neighbor's keys for old ones or, when it is repeated, the new.
     pub(super) fn check(&self, rewrites: &[Rewrite]) -> Result<(), UsageError> {
-        for Rewrite { old, .. } in rewrites.iter().filter(|_| self.is_move) {
+        if !self.is_move {
+            return Ok(());
+        }
+
+        for Rewrite { old, new } in rewrites {
+            for prefix in [old, new] {
+                whole_prefix(prefix).map_err(|problem| {
+                    UsageError::new(format!("--move cannot use {prefix:?}: {problem}"))
+                })?;
+            }
+
             let mut targets = rewrites.iter().map(|rewrite| rewrite.new.as_str());
             if let Some(new) = targets.find(|new| new.starts_with(old) || old.starts_with(new)) {
                 return Err(UsageError::new(format!(
-                    "the prefixes {old:?} and {new:?} overlap: end both with a separator such as /, \
-                     or move the keys to a third prefix first"
+                    "the prefixes {old:?} and {new:?} overlap: move the keys to a third prefix first"
                 )));
             }
         }
