@@ -252,3 +252,15 @@ async fn deletes_are_split_if_the_server_refuses_so_many_at_once() {
     assert_eq!(counts["deleted"], 299);
     assert_eq!(keyspace.map(), json!({"/app/0": "1"}));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sync_that_has_created_most_of_the_keys_can_be_undone() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    keyspace.put("/app/old", "1").await;
+    let input = keyspace.input("/app/a: 1\n/app/b: 1\n/app/c: 1");
+    let report = keyspace.run(&["load", &input, "--sync=/app/", "--yes"]);
+
+    let (_, undo) = report.split_once("compaction: ").unwrap();
+    super::undelete::paste(&keyspace, &format!("{} --yes", undo.trim()));
+    assert_eq!(keyspace.map(), json!({"/app/old": "1"}));
+}

@@ -316,7 +316,8 @@ fn way_back(
         &flags,
         &format!("--prefix={prefix} --rev={revision}"),
     );
-    let load = advice::command("load", &flags, &format!("--sync={prefix}"));
+    let sync = format!("--sync={prefix} --max-deletes={}", counts.created);
+    let load = advice::command("load", &flags, &sync);
     Some(format!(
         "\nto undo this before the next compaction: {dump} | {load}"
     ))
