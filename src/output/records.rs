@@ -81,6 +81,8 @@ pub struct Printer<W> {
     hides_secrets: bool,
     /// The granted TTLs to print with leases.
     pub(crate) lease_ttls: HashMap<i64, i64>,
+    /// Whether a limit has left records out, which a document says in the field `more`.
+    pub(crate) has_more: bool,
 }
 
 impl<W: Write> Printer<W> {
@@ -103,6 +105,7 @@ impl<W: Write> Printer<W> {
             objects: None,
             hides_secrets: false,
             lease_ttls: HashMap::new(),
+            has_more: false,
         }
     }
 
@@ -193,10 +196,12 @@ impl<W: Write> Printer<W> {
     pub fn finish(mut self) -> Result<()> {
         self.open_document(&[])?;
         match self.format {
+            RecordFormat::Json if self.has_more => self.out.write_all(b"\n],\"more\":true}\n")?,
             RecordFormat::Json if self.written == 0 => self.out.write_all(b"]}\n")?,
             RecordFormat::Json => self.out.write_all(b"\n]}\n")?,
             RecordFormat::Yaml if self.objects.is_some() => {}
             RecordFormat::Yaml if self.written == 0 => writeln!(self.out, " []\n{YAML_END}")?,
+            RecordFormat::Yaml if self.has_more => writeln!(self.out, "more: true\n{YAML_END}")?,
             RecordFormat::Yaml => writeln!(self.out, "{YAML_END}")?,
             RecordFormat::Table if !self.dropped_columns.is_empty() => {
                 let names = self.dropped_columns.join(", ");

@@ -24,6 +24,8 @@ pub(crate) struct DumpFile {
     pub(crate) records: u64,
     /// Whether any record may have a lease.
     pub(crate) has_leases: bool,
+    /// Whether the file says that `dump --limit` has left keys out.
+    pub(crate) is_partial: bool,
     /// The value of `--tenant`, which selects records from a dump of all tenants.
     tenant: Option<String>,
     /// The revision at which the keys were read, if the file has it.
@@ -80,6 +82,7 @@ impl DumpFile {
             path: path.to_owned(),
             records: survey.records,
             has_leases: survey.has_leases,
+            is_partial: survey.is_partial,
             tenant,
             revision: survey.revision,
             format,

@@ -81,7 +81,9 @@ pub(super) struct Survey {
     /// The revision of the last document.
     pub(super) revision: Option<i64>,
     /// Whether the last document says that a limit has left keys out. Earlier ones may be its pages.
-    is_partial: bool,
+    pub(super) is_partial: bool,
+    /// Whether the documents have etcdctl's form.
+    is_export: bool,
     has_map: bool,
     has_value: bool,
     text_signs: u64,
@@ -133,8 +135,11 @@ impl Survey {
     }
 
     fn add_document(&mut self, document: &Object<'_>) -> Result<()> {
-        self.is_partial = matches!(document.get("more")?, Some("true" | "\"true\""));
+        self.is_partial = document
+            .fields()
+            .any(|field| field.name == "more" && field.json.trim_matches('"') == "true");
         if let Some(header) = document.get("header")? {
+            self.is_export = true;
             self.revision = Object::parse(document.line, header.as_bytes())?.integer("revision")?;
             return Ok(());
         }
@@ -180,7 +185,7 @@ impl Survey {
                 "it is empty: check whether the command that wrote it has failed, or has found no key"
             ));
         }
-        if self.is_partial {
+        if self.is_partial && self.is_export {
             bail!(UsageError::new(
                 "it has only some keys of its range: export them without --limit, or take these \
                  out of the export with `jq .kvs`"

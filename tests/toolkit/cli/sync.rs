@@ -264,3 +264,21 @@ async fn a_sync_that_has_created_most_of_the_keys_can_be_undone() {
     super::undelete::paste(&keyspace, &format!("{} --yes", undo.trim()));
     assert_eq!(keyspace.map(), json!({"/app/old": "1"}));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dump_that_a_limit_has_cut_is_loaded_but_not_synced() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    let all = json!({"/app/a": "1", "/app/b": "1", "/app/c": "1"});
+    keyspace.put_all(&all).await;
+
+    for format in ["-o=json", "-o=yaml"] {
+        let cut = keyspace.input(&keyspace.run(&["dump", "--limit=2", format]));
+        let (code, _, error) = keyspace.fail(&["load", &cut, "--sync=/app/", "--yes"]);
+        assert!(code == 2 && error.contains("--limit"), "{error}");
+        assert_eq!(keyspace.json(&["load", &cut, "-o=json"])["unchanged"], 2);
+
+        let whole = keyspace.input(&keyspace.run(&["dump", "--limit=3", format]));
+        keyspace.run(&["load", &whole, "--sync=/app/", "--yes"]);
+        assert_eq!(keyspace.map(), all);
+    }
+}

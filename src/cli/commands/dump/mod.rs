@@ -27,6 +27,8 @@ use std::os::unix::ffi::OsStrExt;
 const BUFFER_BYTES: usize = 256 << 10;
 /// The number of leases whose TTLs are remembered.
 const LEASES_MAX: usize = 100_000;
+/// The highest limit that a request can have.
+const LIMIT_MAX: u64 = i64::MAX as u64;
 
 /// Print keys and values from a server, snapshot or data directory
 ///
@@ -52,7 +54,8 @@ Record fields:
     some), encrypted (provider, version, key), envelope (apiVersion, kind, bytes, error)
 
 -o jsonl prints one record per line. -o json and -o yaml print one document with the fields
-revision and records. With --decode, -o yaml prints the objects themselves, as kubectl does.")]
+revision, records and, if --limit has left keys out, more. With --decode, -o yaml prints the objects
+themselves, as kubectl does.")]
 pub struct DumpArgs {
     /// Dump only this key
     #[arg(value_name = "KEY", conflicts_with_all = ["from", "to"])]
@@ -88,7 +91,7 @@ pub struct DumpArgs {
     #[arg(long)]
     keys_only: bool,
     /// Maximum number of keys to print
-    #[arg(long, value_name = "KEYS", conflicts_with = "namespace", value_parser = clap::value_parser!(u64).range(1..=i64::MAX as u64))]
+    #[arg(long, value_name = "KEYS", conflicts_with = "namespace", value_parser = clap::value_parser!(u64).range(1..=LIMIT_MAX))]
     limit: Option<u64>,
     /// Maximum keys per request if the server cannot stream
     #[arg(long, value_name = "KEYS", default_value_t = PAGE_KEYS_MAX, value_parser = clap::value_parser!(u32).range(1..))]
@@ -209,13 +212,16 @@ pub(crate) async fn run(mut args: DumpArgs) -> Result<()> {
     };
     let mut printer = args.printer(&parts.all).context("cannot write")?;
     for Part { tenant, source } in parts.all.drain(..) {
-        let read_keys = bar.position();
-        if args.limit == Some(read_keys) {
+        if printer.has_more {
             break;
         }
 
+        // One key beyond the limit shows whether that leaves any out.
+        let read_keys = bar.position();
         let query = Query {
-            limit: args.limit.map_or(0, |limit| limit - read_keys),
+            limit: args
+                .limit
+                .map_or(0, |limit| (limit - read_keys + 1).min(LIMIT_MAX)),
             page_keys: args.page_size as usize,
             wants_count: !bar.is_hidden(),
             ..Query::new(range.clone(), args.rev, values)
@@ -231,6 +237,12 @@ pub(crate) async fn run(mut args: DumpArgs) -> Result<()> {
 
         printer.begin_keyspace(tenant, records.head.revision);
         while let Some(mut batch) = records.next().await? {
+            if let Some(limit) = args.limit
+                && bar.position() + batch.len() as u64 > limit
+            {
+                batch.truncate((limit - bar.position()) as usize);
+                printer.has_more = true;
+            }
             bar.inc(batch.len() as u64);
             batch.retain(|kv| namespace.selects(&kv.key));
             for kv in batch.iter_mut() {

@@ -112,6 +112,12 @@ impl SyncArgs {
         if !self.deletes() {
             return Ok(index);
         }
+        if self.sync_prefix.is_some() && file.is_partial {
+            bail!(UsageError::new(
+                "it has only some keys of its range, and --sync would delete the others: dump them \
+                 without --limit"
+            ));
+        }
 
         let mut keys = HashSet::new();
         file.read(|mut record| {
