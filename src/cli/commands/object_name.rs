@@ -43,17 +43,13 @@ impl NameArgs {
             Some(parts) => parts,
         };
 
-        // Without Kubernetes, `app/config` is a key and no mistyped kind.
-        let is_key_if_unknown = may_be_key && !self.has_kubernetes(source).await?;
-        let mut directories = self.directories(kind, source, decryption).await;
-        if is_key_if_unknown {
-            // A user who may not read the definitions has no custom resources.
-            directories = unless_denied(directories).map(Option::unwrap_or_default);
+        if may_be_key && self.is_plain_key(source).await? {
+            return Ok(as_key);
         }
 
-        let problem = match &Vec::from_iter(directories?)[..] {
+        let directories = self.directories(kind, source, decryption).await?;
+        let problem = match &Vec::from_iter(directories)[..] {
             [directory] => return Ok(self.key_in(directory, namespace, name)),
-            [] if is_key_if_unknown => return Ok(as_key),
             [] => format!(
                 "the cluster has no kind {kind:?}: check its spelling, restore its definition \
                  (crd/PLURAL.GROUP) first, or give the object's key"
@@ -66,6 +62,16 @@ impl NameArgs {
     fn key_in(&self, directory: &str, namespace: &str, name: &str) -> Bytes {
         let prefix = self.etcd_prefix.trim_end_matches('/');
         key::of_object(prefix, directory, namespace, name).into()
+    }
+
+    /// Returns whether an argument such as `jobs/42` is a key, although it looks like KIND/NAME. It is
+    /// if that key exists, or if the user may read it and the source has no Kubernetes.
+    async fn is_plain_key(&self, source: &Source) -> Result<bool> {
+        let read = source.get(self.object.as_bytes(), None).await;
+        let Some((found, _)) = unless_denied(read)? else {
+            return Ok(false);
+        };
+        Ok(found.is_some() || !self.has_kubernetes(source).await?)
     }
 
     async fn has_kubernetes(&self, source: &Source) -> Result<bool> {

@@ -176,3 +176,21 @@ async fn an_object_keeps_what_kubernetes_has_given_it() {
     );
     assert_eq!(value(&keyspace, KEY), expected);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_that_begins_like_a_kind_is_taken_as_it_is() {
+    const KEY: &str = "jobs/42";
+    let mut plain = Keyspace::new(&Program::Kvtool).await;
+    let mut shared = cluster(&Program::Kvtool).await;
+    for keyspace in [&mut plain, &mut shared] {
+        let good = format!("--rev={}", keyspace.put(KEY, "good").await);
+        keyspace.put(KEY, "bad").await;
+        assert_eq!(keyspace.json(&["history", KEY, "-o=json"])["key"], KEY);
+        keyspace.run(&["revert", KEY, &good]);
+        assert_eq!(value(keyspace, KEY), "good");
+    }
+
+    plain.delete(KEY).await;
+    plain.run(&["undelete", KEY]);
+    assert_eq!(value(&plain, KEY), "good");
+}
