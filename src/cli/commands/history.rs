@@ -2,9 +2,10 @@
 
 use super::decryption::DecryptionArgs;
 use super::diff::details::Details;
+use super::last_version::{self, Search, Version};
 use super::object_name::NameArgs;
+use super::refusal;
 use super::scope::open_one;
-use super::{last_version, refusal};
 use crate::client::{Client, ServerKind, is_compacted};
 use crate::mvcc::check::quoted;
 use crate::output::encoding::{Name, printable_key};
@@ -24,8 +25,9 @@ use std::collections::VecDeque;
 /// Lists the versions that compaction has left, oldest first. Kubernetes objects and JSON values are
 /// compared field by field, and long texts line by line. `kvtool revert` puts a version back.
 ///
-/// On kine and on an etcd of more than 4 MiB, the list begins where the key was last created. Use
-/// --rev for the time before that. The exit code is 4 if there is no version.
+/// On kine and on an etcd of more than 4 MiB, the search for a deletion ends some way before the key
+/// was created again. The output then names the --rev with which to search on. The exit code is 4 if
+/// there is no version.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -34,7 +36,8 @@ Examples:
   kvtool history configmap/settings -n shop --source backup.db.gz -o json
 
 JSON and YAML fields:
-  key (or key_base64), more (whether --limit has left older versions out), versions
+  key (or key_base64), more (whether --limit has left older versions out), versions,
+  unsearched (the --rev with which to search on, if the search has ended early)
   versions: revision, change (created, changed, deleted, or oldest if the change that wrote it is
     compacted), and a, b, fields and lines as in `kvtool diff`")]
 pub(crate) struct HistoryArgs {
@@ -64,6 +67,8 @@ struct Report {
     #[serde(flatten)]
     key: Name,
     more: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unsearched: Option<i64>,
     versions: Vec<Row>,
 }
 
@@ -83,6 +88,8 @@ struct Versions {
     /// If the change that wrote the first version is compacted, a revision that still has that
     /// version. Otherwise this is older than all versions.
     compacted: i64,
+    /// The newest revision that was not searched for an earlier life of the key, if there is one.
+    unsearched: Option<i64>,
 }
 
 pub(crate) async fn run(args: HistoryArgs) -> Result<()> {
@@ -94,7 +101,11 @@ pub(crate) async fn run(args: HistoryArgs) -> Result<()> {
 
     // One more version is needed to tell what the first that is shown has changed.
     let limit = usize::from(args.limit);
-    let Versions { mut all, compacted } = read(&source, &key, revision, limit + 1).await?;
+    let Versions {
+        mut all,
+        compacted,
+        unsearched,
+    } = read(&source, &key, revision, limit + 1).await?;
     if all.is_empty() {
         bail!(refusal(&format!(
             "the history of {location} has no version of {}: check the key, or KIND/NAME and -n",
@@ -109,6 +120,7 @@ pub(crate) async fn run(args: HistoryArgs) -> Result<()> {
     let mut report = Report {
         key: Name::new("key", key.to_vec()),
         more: all.len() > limit,
+        unsearched,
         versions: Vec::new(),
     };
     let mut previous = None;
@@ -145,7 +157,7 @@ async fn read(
             || source.is_history_costly().await?)
     {
         return match last_version::find(source, key, revision, |_| true).await? {
-            Some(last) => follow_back(server.connect().await?, last, count).await,
+            Some(last) => follow_back(source, server.connect().await?, last, count).await,
             None => Ok(Versions::default()),
         };
     }
@@ -158,48 +170,74 @@ async fn read(
         all.drain(..all.len().saturating_sub(count));
     }
     let compacted = records.head.compacted;
-    Ok(Versions { all, compacted })
+    Ok(Versions {
+        all,
+        compacted,
+        unsearched: None,
+    })
 }
 
-/// Reads the key just before each of its changes, back to its creation or to the last compaction.
+/// Reads the key just before each of its changes, back to the last compaction.
+///
+/// Only a search of every revision finds an earlier life of the key. Most keys have none, so that
+/// search is short.
 async fn follow_back(
+    source: &Source,
     mut client: Client,
-    last: last_version::Version,
+    last: Version,
     count: usize,
 ) -> Result<Versions> {
     let mut versions = Versions::default();
-    if last.precedes_deletion {
-        versions.all.push_front(KeyValue {
-            mod_revision: last.revision + 1,
-            ..KeyValue::default()
-        });
-    }
+    let mut found = last;
+    while versions.all.len() < count {
+        let Version {
+            mut kv,
+            revision,
+            precedes_deletion,
+        } = found;
+        if precedes_deletion {
+            versions.all.push_front(KeyValue {
+                mod_revision: revision + 1,
+                ..KeyValue::default()
+            });
+        }
 
-    let mut found = Some(last.kv);
-    let mut found_at = last.revision;
-    while let Some(mut kv) = found.filter(|_| versions.all.len() < count) {
-        // Revision 0 would be the latest, but no key is written before revision 2.
-        let before = RangeRequest {
-            key: kv.key.clone(),
-            revision: kv.mod_revision - 1,
-            ..RangeRequest::default()
-        };
+        let key = kv.key.clone();
+        let before = kv.mod_revision - 1;
         // kine reports no versions.
         kv.version = kv.version.max(1);
         versions.all.push_front(kv);
 
-        let request = client.request(before.clone());
-        found = match client.kv.range(request).await {
+        // Revision 0 would be the latest, but no key is written before revision 2.
+        let request = client.request(RangeRequest {
+            key: key.clone(),
+            revision: before,
+            ..RangeRequest::default()
+        });
+        let previous = match client.kv.range(request).await {
             Err(status) if is_compacted(&status) => {
-                versions.compacted = found_at;
+                versions.compacted = revision;
                 break;
             }
             response => response?.into_inner().kvs.pop(),
         };
+
         // An old kine takes the key as an SQL pattern, and may return another key.
-        found = found.filter(|kv| kv.key == before.key);
-        found_at = before.revision;
+        found = match previous.filter(|kv| kv.key == key) {
+            Some(kv) => Version::new(kv, before, before),
+            None => match last_version::find_nearby(source, client.clone(), &key, before).await? {
+                Search::Found(version) => version,
+                Search::Absent => break,
+                Search::Unfinished { next_revision } => {
+                    versions.unsearched = Some(next_revision);
+                    break;
+                }
+            },
+        };
     }
+
+    let surplus = versions.all.len().saturating_sub(count);
+    versions.all.drain(..surplus);
     Ok(versions)
 }
 
@@ -207,6 +245,8 @@ fn draw(report: &Report) -> String {
     let mut text = format!("{}\n", printable_key(report.key.bytes()));
     if report.more {
         text += "(for older versions, use --limit or --rev)\n";
+    } else if let Some(revision) = report.unsearched {
+        text += &format!("(older revisions were not searched: use --rev {revision})\n");
     }
 
     for Row {

@@ -16,11 +16,14 @@ use crate::pb::mvccpb::KeyValue;
 use crate::source::{Query, Source};
 use anyhow::{Result, bail};
 use bytes::Bytes;
+use std::ops::RangeInclusive;
 
 /// The number of revisions of a server that are searched.
 const SEARCHED_MAX: i64 = 2_000_000;
 /// The number of revisions that one request searches.
 const BATCH_MAX: i64 = 128;
+/// The number of batches in a short search.
+const SHORT_SEARCH_BATCHES: i64 = 100;
 
 /// A version of an object.
 pub(super) struct Version {
@@ -32,13 +35,23 @@ pub(super) struct Version {
 }
 
 impl Version {
-    fn new(kv: KeyValue, revision: i64, newest: i64) -> Self {
+    pub(super) fn new(kv: KeyValue, revision: i64, newest: i64) -> Self {
         Self {
             kv,
             revision,
             precedes_deletion: revision < newest,
         }
     }
+}
+
+/// The outcome of a search on a server.
+pub(super) enum Search {
+    Found(Version),
+    /// No revision that compaction has left has a version.
+    Absent,
+    Unfinished {
+        next_revision: i64,
+    },
 }
 
 /// Returns the newest version up to `revision` that `is_intact`.
@@ -50,14 +63,21 @@ pub(super) async fn find(
 ) -> Result<Option<Version>> {
     match source {
         Source::Server(server) => {
-            let client = server.connect().await?;
-            // kine has no transactions with several reads.
-            let batch = if source.known_kind().await? == Some(ServerKind::Kine) {
-                1
-            } else {
-                BATCH_MAX
+            let mut client = server.connect().await?;
+            let revision = match revision {
+                Some(revision) => revision,
+                None => header(&mut client, key.clone()).await?.revision,
             };
-            search_backwards(client, key, revision, batch, is_intact).await
+            let revisions = (revision - SEARCHED_MAX)..=revision;
+            let batch = batch_size(source).await?;
+            match search_backwards(client, key, revisions, batch, is_intact).await? {
+                Search::Found(version) => Ok(Some(version)),
+                Search::Absent => Ok(None),
+                Search::Unfinished { next_revision } => bail!(refusal(&format!(
+                    "the object is in none of {SEARCHED_MAX} revisions: check its name, or search \
+                     on with --rev {next_revision}"
+                ))),
+            }
         }
         // A dump has one state, and no history.
         Source::Dump(_) => {
@@ -68,6 +88,24 @@ pub(super) async fn find(
         }
         _ => search_history(source, key, revision, is_intact).await,
     }
+}
+
+/// Makes a short search on the server of `source` for the newest version up to `revision`.
+pub(super) async fn find_nearby(
+    source: &Source,
+    client: Client,
+    key: &Bytes,
+    revision: i64,
+) -> Result<Search> {
+    let batch = batch_size(source).await?;
+    let revisions = (revision - SHORT_SEARCH_BATCHES * batch)..=revision;
+    search_backwards(client, key, revisions, batch, |_| true).await
+}
+
+async fn batch_size(source: &Source) -> Result<i64> {
+    // kine has no transactions with several reads.
+    let is_kine = source.known_kind().await? == Some(ServerKind::Kine);
+    Ok(if is_kine { 1 } else { BATCH_MAX })
 }
 
 /// Reads all versions of the key in a stored source, oldest first.
@@ -99,28 +137,25 @@ async fn search_history(
 async fn search_backwards(
     mut client: Client,
     key: &Bytes,
-    revision: Option<i64>,
+    revisions: RangeInclusive<i64>,
     mut batch: i64,
     mut is_intact: impl FnMut(&KeyValue) -> bool,
-) -> Result<Option<Version>> {
-    let mut revision = match revision {
-        Some(revision) => revision,
-        None => header(&mut client, key.clone()).await?.revision,
-    };
-    let newest = revision;
-    let oldest = revision - SEARCHED_MAX;
+) -> Result<Search> {
+    let (oldest, newest) = revisions.into_inner();
+    let mut revision = newest;
 
     let spinner = progress::status();
     while revision > 0 {
         if revision < oldest {
-            bail!(refusal(&format!(
-                "the object is in none of {SEARCHED_MAX} revisions: check its name, or search on \
-                 with --rev {revision}"
-            )));
+            return Ok(Search::Unfinished {
+                next_revision: revision,
+            });
         }
         spinner.set_message(format!("searching revision {revision}"));
         match read_newest(&mut client, key, revision, batch.min(revision)).await {
-            Ok((Some(kv), at)) if is_intact(&kv) => return Ok(Some(Version::new(kv, at, newest))),
+            Ok((Some(kv), at)) if is_intact(&kv) => {
+                return Ok(Search::Found(Version::new(kv, at, newest)));
+            }
             // This version is not intact, so the search skips all revisions that have it.
             Ok((Some(kv), _)) => revision = kv.mod_revision - 1,
             // No revision of this batch has the key, and `at` is the oldest of them.
@@ -134,7 +169,7 @@ async fn search_backwards(
             },
         }
     }
-    Ok(None)
+    Ok(Search::Absent)
 }
 
 /// Searches `count` revisions, from `revision` downwards. Returns the key at the newest one that

@@ -2,7 +2,7 @@
 
 use super::undelete::cluster;
 use super::{Keyspace, kvtool, path_in, programs, succeeded};
-use crate::support::server::Program;
+use crate::support::server::{Etcd, Program};
 use serde_json::{Value, json};
 use std::fs;
 
@@ -193,4 +193,39 @@ async fn a_key_that_begins_like_a_kind_is_taken_as_it_is() {
     plain.delete(KEY).await;
     plain.run(&["undelete", KEY]);
     assert_eq!(value(&plain, KEY), "good");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_history_on_a_large_etcd_goes_past_a_deletion_or_says_where_it_ends() {
+    let Some(etcd) = Etcd::reference("history of a key that came back") else {
+        return;
+    };
+    let mut keyspace = Keyspace::with_flags(&Program::Etcd(etcd), &["--unsafe-no-fsync"]).await;
+    keyspace.put("/a", "first").await;
+    keyspace.delete("/a").await;
+    for number in 0..5 {
+        keyspace
+            .put(&format!("/large/{number}"), vec![0_u8; 1 << 20])
+            .await;
+    }
+    keyspace.put("/a", "second").await;
+    // A snapshot makes etcd commit, after which it reports its new size.
+    keyspace.run(&["snapshot", "save", &path_in(&keyspace.data, "flushed.db")]);
+    assert_eq!(changes(&keyspace, &[]), "2 created, 3 deleted, 9 created");
+    assert_eq!(changes(&keyspace, &["--limit=1"]), "9 created");
+
+    keyspace.delete("/a").await;
+    let others = Value::from_iter((0..13_000).map(|number| (format!("/b/{number}"), "")));
+    let input = path_in(&keyspace.data, "others");
+    fs::write(&input, others.to_string()).unwrap();
+    keyspace.run(&["load", &input, "--batch-size=1"]);
+    keyspace.put("/a", "third").await;
+
+    let history = keyspace.json(&["history", "/a", "-o=json"]);
+    let rest = format!("--rev={}", history["unsearched"]);
+    assert!(keyspace.run(&["history", "/a"]).contains("not searched"));
+    assert_eq!(
+        changes(&keyspace, &[&rest]),
+        "2 created, 3 deleted, 9 created, 10 deleted"
+    );
 }
