@@ -11,6 +11,7 @@
 //! a cluster ID other than 0 rules out kine, but does not tell etcd from kvtool.
 
 use super::metrics::Metrics;
+use super::{Client, is_denied, survey};
 use crate::pb::kvtool::admin::v1::StandbyStatus;
 
 /// The program that serves etcd's API.
@@ -36,5 +37,18 @@ impl ServerKind {
     /// kine.
     pub(crate) fn from_standby_status(status: Option<&StandbyStatus>) -> Option<Self> {
         status.map(|_| Self::Kvtool)
+    }
+}
+
+impl Client {
+    /// Returns whether the server is etcd's gRPC proxy, which lists itself as a member without an ID.
+    /// kine may do the same.
+    pub(crate) async fn is_proxy(&self) -> anyhow::Result<bool> {
+        match survey::list(self).await {
+            Ok(list) => Ok(list.members.iter().all(|member| member.id == 0)),
+            // The proxy responds by itself, and checks no permission.
+            Err(error) if error.downcast_ref().is_some_and(is_denied) => Ok(false),
+            Err(error) => Err(error),
+        }
     }
 }

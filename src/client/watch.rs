@@ -7,7 +7,7 @@
 
 use super::kine::{self, Kine};
 use super::scan::KeyRange;
-use super::{Client, MESSAGE_LIMIT_BYTES, Transport};
+use super::{Client, MESSAGE_LIMIT_BYTES, ServerKind, Transport};
 use crate::error::HISTORY_CORRUPT;
 use crate::pb::{
     etcdserverpb::{
@@ -54,6 +54,35 @@ enum Fragments {
     },
 }
 
+/// Tells when a watch must be opened again, because etcd's gRPC proxy could skip changes.
+///
+/// etcd sends a long history in several responses, but the proxy takes a watch for up to date after
+/// the first. It may then merge the watch with that of another client, which skips the rest.
+#[derive(Clone, Copy)]
+pub(crate) struct ProxyGuard {
+    is_proxy: bool,
+}
+
+impl ProxyGuard {
+    pub(crate) async fn of(client: &Client) -> Self {
+        // The proxy lists its members by itself, so a server that fails to do that is no proxy.
+        let is_proxy = client.is_proxy().await.unwrap_or(false);
+        Self { is_proxy }
+    }
+
+    /// Returns the revision at which to watch again, if the responses after this one may have a gap.
+    pub(crate) fn restart_after(self, response: &WatchResponse) -> Option<i64> {
+        let header = response.header?;
+        let is_kine = ServerKind::from_cluster_id(header.cluster_id).is_some();
+        if !self.is_proxy || is_kine || response.fragment {
+            return None;
+        }
+
+        let received = response.events.last()?.kv.as_ref()?.mod_revision;
+        (received < header.revision).then_some(received + 1)
+    }
+}
+
 /// A watch on a range.
 pub struct RangeWatch {
     client: WatchClient<Transport>,
@@ -64,6 +93,9 @@ pub struct RangeWatch {
     fragments: Fragments,
     /// Whether more events of the last revision may follow.
     pub(crate) is_fragment: bool,
+    guard: ProxyGuard,
+    /// The revision at which a new stream must start before anything more is read.
+    restart_at: Option<i64>,
     requests: mpsc::Sender<WatchRequest>,
     responses: Streaming<WatchResponse>,
 }
@@ -86,6 +118,7 @@ impl RangeWatch {
         } else {
             Fragments::Always
         };
+        let guard = ProxyGuard::of(client).await;
         let mut client = client.watch.clone();
         let (requests, responses) = create(&mut client, &range, start, prev_kv, fragments).await?;
         Ok(Self {
@@ -95,6 +128,8 @@ impl RangeWatch {
             prev_kv,
             fragments,
             is_fragment: false,
+            guard,
+            restart_at: None,
             requests,
             responses,
         })
@@ -111,6 +146,7 @@ impl RangeWatch {
         prev_kv: bool,
         bytes_max: usize,
     ) -> Result<Self> {
+        let guard = ProxyGuard::of(client).await;
         let client = client.watch.clone();
         let mut client = client.max_decoding_message_size(bytes_max.min(UNFRAGMENTED_BYTES_MAX));
         let fragments = Fragments::AfterOversizedResponse {
@@ -124,6 +160,8 @@ impl RangeWatch {
             prev_kv,
             fragments,
             is_fragment: false,
+            guard,
+            restart_at: None,
             requests,
             responses,
         })
@@ -167,6 +205,11 @@ impl RangeWatch {
 
     /// Waits for the next update, requesting progress while the watch is idle.
     pub async fn next(&mut self) -> Result<Step> {
+        if let Some(start) = self.restart_at {
+            self.reopen(start).await?;
+            self.restart_at = None;
+        }
+
         loop {
             let response = tokio::select! {
                 response = self.responses.message() => response,
@@ -208,6 +251,7 @@ impl RangeWatch {
                     // Without fragments, a response holds whole revisions, so this one is complete.
                     *next_revision = kv.mod_revision + 1;
                 }
+                self.restart_at = self.guard.restart_after(&response);
                 if let Some(wanted) = &self.wanted {
                     kine::correct_events(&mut response.events, wanted);
                 }

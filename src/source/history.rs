@@ -10,7 +10,6 @@ use super::server::{Server, scan_request};
 use crate::client::scan::{KeyRange, Scan, ScanRequest, within_rate};
 use crate::client::watch::{RangeWatch, Step};
 use crate::client::{Client, ConnectError, is_compacted, is_denied};
-use crate::copy::upstream::proxy::is_proxy;
 use crate::error::Error;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::event::EventType;
@@ -36,9 +35,8 @@ const COUNTS_AT_ONCE: usize = 16;
 enum Watched {
     Kvtool,
     Etcd,
-    /// An etcd that reports its progress too early.
-    OldEtcd,
-    Proxy,
+    /// A proxy, which reports no progress, or an old etcd, which reports it too early.
+    WithoutProgress,
 }
 
 impl Watched {
@@ -46,12 +44,12 @@ impl Watched {
         if client.standby_status().await?.is_some() {
             return Ok(Self::Kvtool);
         }
-        if is_proxy(client).await? {
-            return Ok(Self::Proxy);
+        if client.is_proxy().await? {
+            return Ok(Self::WithoutProgress);
         }
         match client.status().await {
             Ok((status, _)) if reports_progress_in_order(&status.version) => Ok(Self::Etcd),
-            Ok(_) => Ok(Self::OldEtcd),
+            Ok(_) => Ok(Self::WithoutProgress),
             // Only versions with correct reports require a permission for the status.
             Err(status) if is_denied(&status) => Ok(Self::Etcd),
             Err(status) => Err(status.into()),
@@ -197,33 +195,28 @@ pub(super) async fn read(server: &Server, query: &Query, sink: &mut Sink) -> Res
         server.keys(&at_compaction, sink).await?;
     }
 
-    let mut read_up_to = oldest;
-    while read_up_to < last {
-        let range = query.range.clone();
-        let mut watch = RangeWatch::open(&client, range, read_up_to + 1, false).await?;
-        while read_up_to < last || watch.is_fragment {
-            match next_step(&mut watch, watched).await? {
-                Step::StartsAt(_) => {
-                    bail!("the history was compacted while it was read: run the command again")
-                }
-                Step::Reached(reached) => {
-                    // A report cannot be right before the newest put has arrived.
-                    if reached >= last && read_up_to >= live.newest_put {
-                        return Ok(());
-                    }
-                }
-                Step::Events(events) => {
-                    let mut batch = Vec::from_iter(events.into_iter().filter_map(record));
-                    read_up_to = batch.last().map_or(read_up_to, |kv| kv.mod_revision);
-                    batch.retain(|kv| kv.mod_revision <= last);
-                    sink.send(batch).await?;
+    if oldest >= last {
+        return Ok(());
+    }
 
-                    // After its first response, the proxy takes a watch for up to date. It may then
-                    // merge it with that of another client, which would skip the rest.
-                    if watched == Watched::Proxy || read_up_to > last {
-                        break;
-                    }
+    let mut read_up_to = oldest;
+    let mut watch = RangeWatch::open(&client, query.range.clone(), oldest + 1, false).await?;
+    while read_up_to < last || (read_up_to == last && watch.is_fragment) {
+        match next_step(&mut watch, watched).await? {
+            Step::StartsAt(_) => {
+                bail!("the history was compacted while it was read: run the command again")
+            }
+            Step::Reached(reached) => {
+                // A report cannot be right before the newest put has arrived.
+                if reached >= last && read_up_to >= live.newest_put {
+                    break;
                 }
+            }
+            Step::Events(events) => {
+                let mut batch = Vec::from_iter(events.into_iter().filter_map(record));
+                read_up_to = batch.last().map_or(read_up_to, |kv| kv.mod_revision);
+                batch.retain(|kv| kv.mod_revision <= last);
+                sink.send(batch).await?;
             }
         }
     }

@@ -6,7 +6,7 @@
 //! - `origin` is the generation of a source.
 //! - `scope` says whether an address stands for a keyspace, for tenants or for a sharded service.
 //! - `coverage` finds data of the source that a copy of its keyspace would leave out.
-//! - `proxy` recognizes etcd's gRPC proxy, whose snapshots can have other keys.
+//! - `proxy` checks a snapshot from etcd's gRPC proxy, which can have other keys.
 //! - `tenants` records the instances of a source.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
 //! - `error` has the type of their errors.

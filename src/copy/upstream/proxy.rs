@@ -1,26 +1,16 @@
-//! Recognizes etcd's gRPC proxy, whose snapshots can have other keys than its clients see.
+//! Checks a snapshot from etcd's gRPC proxy, which can have other keys than its clients see.
 
+use crate::client::Client;
 use crate::client::scan::KeyRange;
-use crate::client::{Client, is_denied, survey};
 use crate::mvcc::keyspace;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::pb::etcdserverpb::RangeRequest;
 use anyhow::Result;
 
-/// Returns whether the server is etcd's gRPC proxy, which lists itself as a member without an ID.
-pub(crate) async fn is_proxy(client: &Client) -> Result<bool> {
-    match survey::list(client).await {
-        Ok(list) => Ok(list.members.iter().all(|member| member.id == 0)),
-        // The proxy responds by itself, and checks no permission.
-        Err(error) if error.downcast_ref().is_some_and(is_denied) => Ok(false),
-        Err(error) => Err(error),
-    }
-}
-
 /// Returns whether a snapshot has the keys that `client` sees. A gRPC proxy with `--namespace` shows
 /// only the keys under a prefix, and without that prefix, but passes on the whole database.
 pub(crate) async fn has_same_keys(client: &Client, snapshot: &SnapshotReader) -> Result<bool> {
-    if !is_proxy(client).await? {
+    if !client.is_proxy().await? {
         return Ok(true);
     }
 

@@ -1,6 +1,6 @@
 //! Downloads snapshot files, and handles the hash at their end.
 
-use super::proxy::{has_same_keys, is_proxy};
+use super::proxy::has_same_keys;
 use crate::bolt::{Database, open_snapshot};
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
@@ -33,7 +33,7 @@ pub(crate) async fn download(
     check_room: fn(&StatVfs, u64) -> io::Result<()>,
 ) -> Result<Option<String>> {
     // The proxy lists its members by itself, so a server that fails to do that is no proxy.
-    let is_proxy = is_proxy(client).await.unwrap_or(false);
+    let is_proxy = client.is_proxy().await.unwrap_or(false);
     let downloaded = file.try_clone()?;
     let warning = fetch(client, &file, check_room).await?;
 

@@ -10,7 +10,7 @@ use kvtool::pb::authpb::{Permission, permission};
 use kvtool::pb::etcdserverpb as pb;
 use std::path::Path;
 
-fn start_proxy(etcd: &Etcd, keyspace: &Keyspace, namespace: &str) -> Server {
+pub(super) fn start_proxy(etcd: &Etcd, keyspace: &Keyspace, namespace: &str) -> Server {
     let port = free_port();
     let mut command = support::clean(&etcd.path);
     command.current_dir(keyspace.data.path());

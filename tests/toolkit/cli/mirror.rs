@@ -1,13 +1,18 @@
 //! Tests of `kvtool make-mirror`.
 
-use super::{Keyspace, piped, programs};
+use super::history::start_proxy;
+use super::{Keyspace, kvtool, path_in, piped, programs};
 use crate::support::client::Client;
-use crate::support::server::{Program, Server};
+use crate::support::server::{Etcd, Program, Server};
 use crate::support::wait::block_until;
+use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
+use kvtool::pb::etcdserverpb::{WatchCreateRequest, WatchRequest};
+use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
 use std::process::Child;
+use tokio_stream::StreamExt;
 
-/// A running mirror, which ends with the test.
+/// A running mirror or watch, which ends with the test.
 struct Mirror(Child);
 
 impl Mirror {
@@ -89,4 +94,51 @@ async fn a_mirror_refuses_a_loop_a_gap_and_a_user_without_a_password() {
 
     let _mirror = Mirror::start(&keyspace, &keyspace, &["--prefix=/a/", "--dest-prefix=/b/"]);
     wait_for(&keyspace, "", "/a/1\n3\n/b/1\n3\n");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_change_is_skipped_behind_a_proxy_at_which_another_client_watches() {
+    // etcd sends 1,000 revisions at a time.
+    const KEYS: usize = 1100;
+    let Some(etcd) = Etcd::reference("a mirror behind a proxy") else {
+        return;
+    };
+    let program = Program::Etcd(etcd.clone());
+    let mut source = Keyspace::with_flags(&program, &["--unsafe-no-fsync"]).await;
+    let destination = Keyspace::with_flags(&program, &["--unsafe-no-fsync"]).await;
+    for number in 0..KEYS {
+        source.put(&format!("/a/{number}"), "").await;
+    }
+
+    let proxy = start_proxy(&etcd, &source, "");
+    let mut other = Client::connect(&proxy.endpoint()).await.unwrap();
+    let request_union = Some(RequestUnion::CreateRequest(WatchCreateRequest {
+        key: "/a/".into(),
+        range_end: "/a0".into(),
+        ..Default::default()
+    }));
+    let requests =
+        tokio_stream::once(WatchRequest { request_union }).chain(tokio_stream::pending());
+    let mut responses = other.watch.watch(requests).await.unwrap().into_inner();
+    assert!(responses.message().await.unwrap().unwrap().created);
+
+    let log = path_in(&source.data, "output");
+    let start = |args: &[&str]| {
+        let mut command = kvtool(args);
+        command.args(["--rev=2", "--endpoints", &proxy.endpoint()]);
+        Mirror(command.stdout(File::create(&log).unwrap()).spawn().unwrap())
+    };
+
+    let mirror = start(&[
+        "make-mirror",
+        &destination.server.endpoint(),
+        "--prefix=/a/",
+    ]);
+    let copied = || destination.run(&["get", "/a/", "--prefix", "--count-only"]);
+    block_until("all copies", || copied().trim() == KEYS.to_string());
+    drop(mirror);
+
+    let _watch = start(&["watch", "/a/", "--prefix"]);
+    let printed = || fs::read_to_string(&log).unwrap().matches("PUT").count();
+    block_until("all events", || printed() == KEYS);
 }

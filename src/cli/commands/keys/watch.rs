@@ -5,6 +5,7 @@ use super::print::{PrintArgs, Printer, header, without_defaults};
 use super::service::{KeyspaceArgs, Service, pair, reject};
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::status_message;
+use crate::client::watch::ProxyGuard;
 use crate::client::{Client, Dialer};
 use crate::error::Error;
 use crate::error::retry::{Backoff, may_succeed_later};
@@ -87,6 +88,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
         return watch_service(service, &args.range, printer).await;
     }
     let mut responses = open(&mut client, &watch).await;
+    let guard = ProxyGuard::of(&client).await;
 
     // There are no retries until the first response, so a watch that cannot be created fails at
     // once. Each response then starts a new backoff, for the next outage.
@@ -131,6 +133,9 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
         if let Some(last) = response.events.last().and_then(|event| event.kv.as_ref()) {
             watch.start_revision = last.mod_revision + 1;
             print(&mut printer, &response)?;
+            if guard.restart_after(&response).is_some() {
+                responses = open(&mut client, &watch).await;
+            }
         } else if !response.created || watch.start_revision == 0 {
             let next = response.header.unwrap_or_default().revision + 1;
             watch.start_revision = watch.start_revision.max(next);
