@@ -122,6 +122,32 @@ async fn copy_through_a_proxy_is_refused_if_it_has_a_namespace() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn empty_etcd_is_copied_through_a_proxy_unless_that_hides_its_history() {
+    let Some(etcd) = Etcd::reference("copies of an empty etcd") else {
+        return;
+    };
+    let mut keyspace = Keyspace::new(&Program::Etcd(etcd.clone())).await;
+    let [new, emptied, hidden] =
+        ["new", "emptied", "hidden"].map(|name| path_in(&keyspace.data, name));
+    let plain = start_proxy(&etcd, &keyspace, "");
+    run_at(&plain, &["snapshot", "save", &new]);
+
+    keyspace.put("/app/color", "theirs").await;
+    keyspace.delete("/app/color").await;
+    run_at(&plain, &["snapshot", "save", &emptied]);
+
+    let team = start_proxy(&etcd, &keyspace, "/team");
+    let (_, _, error) = failed(kvtool(&[
+        "snapshot",
+        "save",
+        &hidden,
+        "--endpoints",
+        &team.endpoint(),
+    ]));
+    assert!(error.contains("connect to a member"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn user_without_the_root_role_gets_the_history_of_a_deleted_key() {
     let names = ["etcd359", "etcd34", "etcd"].into_iter();
     let older = names.filter_map(|name| Etcd::at(Path::new(name)));
