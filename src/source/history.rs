@@ -61,6 +61,11 @@ impl Watched {
     }
 }
 
+/// Returns whether a watch finds the end of a history without a request for each revision.
+pub(super) async fn reports_progress(client: &Client) -> Result<bool> {
+    Ok(Watched::of(client).await?.reports_progress())
+}
+
 /// Returns whether this version of etcd reports a revision only after it has sent its changes.
 fn reports_progress_in_order(version: &str) -> bool {
     let numbers = version.split(['.', '-']);

@@ -208,7 +208,7 @@ impl Source {
         source.read(query, Versions::History).await
     }
 
-    /// Returns whether [`history`](Self::history) would download the whole database.
+    /// Returns whether [`history`](Self::history) would download a large database.
     pub(crate) async fn is_history_costly(&self) -> Result<bool> {
         match self {
             Self::Server(running) => server::is_large_etcd(&mut running.connect().await?).await,

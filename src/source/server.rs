@@ -37,7 +37,7 @@ pub(crate) struct Server {
     pub(super) url: parking_lot::Mutex<String>,
 }
 
-/// Returns whether the history of a server is read from a snapshot.
+/// Returns whether a watch of its whole history would harm a server.
 pub(super) async fn is_large_etcd(client: &mut Client) -> Result<bool> {
     // Detecting kine includes a linearizable read. After that, the member's snapshot has every
     // acknowledged write.
@@ -48,6 +48,23 @@ pub(super) async fn is_large_etcd(client: &mut Client) -> Result<bool> {
         .map(|(status, _)| status.db_size_in_use);
     let is_small = size.is_ok_and(|bytes| bytes <= WATCHED_BYTES_MAX);
     Ok(kine.is_none() && !is_small && client.lacks_kvtool_services().await)
+}
+
+/// Warns that a large etcd must be watched, if it has refused a snapshot. Returns any other error.
+fn warn_if_denied(error: anyhow::Error) -> Result<()> {
+    let is_denied = error
+        .downcast_ref()
+        .is_some_and(|status| !may_succeed_later(status));
+    if !is_denied {
+        return Err(error);
+    }
+
+    progress::warn(format_args!(
+        "{}; reading the history through a watch instead, which can multiply etcd's memory and \
+         delay its writes: use a user with the root role to avoid that",
+        error_message(&error)
+    ));
+    Ok(())
 }
 
 pub(super) fn scan_request(query: &Query) -> ScanRequest {
@@ -120,41 +137,31 @@ impl Server {
     /// used instead.
     ///
     /// A watch from the first revision harms a large etcd: for every 1,000 revisions that it sends,
-    /// it loads the remaining history of all keys, and blocks writes meanwhile. So a watch is used
-    /// only for kvtool, for a small etcd, for a namespace of a proxy, or if the user may not take
-    /// snapshots.
+    /// it loads the remaining history of all keys, and blocks writes meanwhile. And a watch without
+    /// progress reports costs a request for each revision. So a watch is used only for kvtool, for a
+    /// small etcd with those reports, for a namespace of a proxy, or if there is no snapshot.
     pub(super) async fn history_snapshot(&self) -> Result<Option<Snapshot>> {
-        if self.lacks_snapshots.initialized() {
+        if self.lacks_snapshots.initialized() || self.known_kind().await? == Some(ServerKind::Kine)
+        {
             return Ok(None);
         }
 
         let mut client = self.connect().await?;
-        if !is_large_etcd(&mut client).await? {
+        let is_large = is_large_etcd(&mut client).await?;
+        if !is_large && history::reports_progress(&client).await? {
             return Ok(None);
         }
 
-        let error = match Snapshot::download(&client).await {
+        match Snapshot::download(&client).await {
             Ok(snapshot) => {
                 if has_same_keys(&client, &snapshot.reader).await? {
                     return Ok(Some(snapshot));
                 }
-                let _ = self.lacks_snapshots.set(());
-                return Ok(None);
             }
-            Err(error) => error,
-        };
-        let is_denied = error
-            .downcast_ref()
-            .is_some_and(|status| !may_succeed_later(status));
-        if !is_denied {
-            return Err(error);
+            Err(error) if is_large => warn_if_denied(error)?,
+            // A watch is slow here, but does no harm.
+            Err(_) => {}
         }
-
-        progress::warn(format_args!(
-            "{}; reading the history through a watch instead, which can multiply etcd's \
-             memory and delay its writes: use a user with the root role to avoid that",
-            error_message(&error)
-        ));
         // A concurrent read may have set the cell already.
         let _ = self.lacks_snapshots.set(());
         Ok(None)

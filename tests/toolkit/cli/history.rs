@@ -3,7 +3,7 @@
 
 use super::{Keyspace, failed, kvtool, lines, path_in, piped, programs, succeeded};
 use crate::support;
-use crate::support::client::Client;
+use crate::support::client::{Client, get};
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::wait::block_until;
 use kvtool::pb::authpb::{Permission, permission};
@@ -45,17 +45,18 @@ async fn history_behind_a_proxy_ends_and_is_complete() {
     };
     for program in programs("history behind a proxy") {
         let mut keyspace = Keyspace::new(&program).await;
-        let proxy = start_proxy(&etcd, &keyspace, "");
+        // With a namespace, the history is read through a watch.
+        let proxy = start_proxy(&etcd, &keyspace, "/team");
         assert_eq!(run_at(&proxy, &["dump", "--history"]), "");
 
         // etcd sends 1,000 revisions at a time.
         for number in 0..1100 {
-            keyspace.put("/busy/key", number.to_string()).await;
+            keyspace.put("/team/busy/key", number.to_string()).await;
         }
-        let red = keyspace.put("/app/color", "red").await;
-        keyspace.put("/app/color", "green").await;
-        keyspace.delete("/app/color").await;
-        keyspace.put("/other", "").await;
+        let red = keyspace.put("/team/app/color", "red").await;
+        keyspace.put("/team/app/color", "green").await;
+        keyspace.delete("/team/app/color").await;
+        keyspace.put("/team/other", "").await;
 
         assert_eq!(values(&proxy, &["/app/color"]), ["red", "green", ""]);
         let inspected = run_at(&proxy, &["inspect-keyspace", "--versions", "-ojson"]);
@@ -66,6 +67,26 @@ async fn history_behind_a_proxy_ends_and_is_complete() {
         assert_eq!(values(&proxy, &["/app/color"]), ["red", "green", ""]);
         assert_eq!(values(&proxy, &["/busy/key"]), ["1099"]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn history_without_progress_reports_needs_no_request_for_each_revision() {
+    const LATER_WRITES: u64 = 100;
+    let Some(etcd) = Etcd::reference("requests for a history") else {
+        return;
+    };
+    let mut keyspace = Keyspace::new(&Program::Etcd(etcd.clone())).await;
+    keyspace.put("/app/color", "red").await;
+    for _ in 0..LATER_WRITES {
+        keyspace.put("/other", "").await;
+    }
+
+    let proxy = start_proxy(&etcd, &keyspace, "");
+    assert_eq!(values(&proxy, &["/app/color"]), ["red"]);
+    let metrics = get(keyspace.server.port(), "/metrics").await;
+    let (_, rest) = metrics.split_once("\netcd_mvcc_range_total ").unwrap();
+    let reads: u64 = rest.lines().next().unwrap().parse().unwrap();
+    assert!(reads < LATER_WRITES, "{reads}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
