@@ -4,8 +4,9 @@ use super::help;
 use super::typed::Typed;
 use crate::error::UsageError;
 use crate::source::Operand;
-use clap::ArgMatches;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{ArgMatches, Command};
+use std::ffi::OsString;
 
 /// The commands of etcdctl and of other tools that have another name here. The first match counts.
 const EQUIVALENTS: [(&str, &str); 15] = [
@@ -53,6 +54,23 @@ pub(super) fn refuse_command_as_source(matches: &ArgMatches) -> Result<(), Usage
         return Err(UsageError::new(message));
     }
     Ok(())
+}
+
+/// Fails for etcdctl's `watch KEY -- COMMAND`, whose command would be taken for the end of a range.
+pub(super) fn refuse_command_as_range(root: &Command, args: &[OsString]) -> Result<(), UsageError> {
+    let end_of_flags = args.iter().take_while(|arg| *arg != "--").count();
+    if Typed::split(root, args).path != ["watch"] || end_of_flags + 1 >= args.len() {
+        return Ok(());
+    }
+
+    // Without a key before `--`, those words are no complete command.
+    match root.clone().try_get_matches_from(&args[..end_of_flags]) {
+        Ok(_) => Err(UsageError::new(
+            "`watch` runs no command: pipe `kvtool watch KEY -o json` into a loop that does or, for \
+             a range, put -- before KEY",
+        )),
+        Err(_) => Ok(()),
+    }
 }
 
 fn equivalent(is_typed: impl Fn(&str) -> bool) -> Option<String> {

@@ -194,6 +194,7 @@ fn prepare(
 fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError> {
     let args = Vec::from_iter(args);
     let (command, mut args) = prepare(command_for(&args), args.into_iter())?;
+    mistakes::refuse_command_as_range(&command, &args)?;
     let mut matches = matches_or_help(&command, &args)?;
     pipes::check(&command, &matches)?;
     mistakes::refuse_command_as_source(&matches)?;

@@ -1,6 +1,6 @@
 //! Tests that command lines work as users of etcdctl and kine write them.
 
-use super::{Keyspace, command, failed, keys, succeeded};
+use super::{Keyspace, command, failed, keys, kvtool, succeeded};
 use crate::support::{
     self,
     ca::CertificateAuthority,
@@ -325,5 +325,26 @@ async fn a_snapshot_is_compressed_as_its_name_says() {
         keyspace.run(&["snapshot", "save", &path]);
         assert_eq!(fs::read(&path).unwrap()[..2], magic);
         assert_eq!(json(&["dump", "--snapshot", &path])["value"], "1");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn watch_takes_no_command_for_the_end_of_a_range() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    keyspace.put("a", "1").await;
+    let newest = keyspace.put("a", "2").await;
+    keyspace.compact(newest).await;
+
+    // A watch that starts fails at once, because its revision is compacted.
+    let endpoint = keyspace.server.endpoint();
+    for (words, cause) in [
+        ("a -- reload", "runs no command"),
+        ("a --prefix -- sh -c reload", "runs no command"),
+        ("-- -a b", "oldest revision"),
+    ] {
+        let mut command = kvtool(&["watch", "--rev=2", "--endpoints", &endpoint]);
+        command.args(words.split(' '));
+        let (_, _, error) = failed(command);
+        assert!(error.contains(cause), "{words}: {error}");
     }
 }
