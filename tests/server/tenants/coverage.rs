@@ -155,3 +155,38 @@ async fn alarm_of_a_tenant_reaches_its_operator() {
         assert!(site.operate(&["doctor"], 1).0.contains(&name));
     }
 }
+
+#[tokio::test]
+async fn compaction_by_age_fails_until_a_full_tenant_has_space() {
+    let site = TenantServer::on(vec![
+        "--store=raft".to_owned(),
+        format!("--listen-peer-urls=http://127.0.0.1:{}", free_port()),
+    ]);
+    let name = site.name("one");
+    site.operate(&["instance", "create", &name, "--size=128KiB"], 0);
+    let mut client = site.client("one").await;
+    client.kv.put(put_request("a", "1")).await.unwrap();
+    let job = [
+        "compact",
+        "--older-than=1s",
+        "--defrag",
+        "--min-gain=0",
+        "--state=state",
+    ];
+    assert_eq!(site.operate(&job, 0).1, "");
+
+    eventually("the alarm", async || {
+        while client.kv.put(put_request("a", value())).await.is_ok() {}
+        site.listed("one")["alarms"][0] == "NOSPACE"
+    })
+    .await;
+
+    // The first run waits for the alarm to end, which makes its sample old enough for the second.
+    let (_, error) = site.operate(&job, 4);
+    assert!(
+        error.contains(&format!("NOSPACE stays for {name}")),
+        "{error}"
+    );
+    site.operate(&job, 0);
+    client.kv.put(put_request("a", value())).await.unwrap();
+}

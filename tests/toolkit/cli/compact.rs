@@ -5,7 +5,8 @@ use crate::support::server::Program;
 use kvtool::pb::etcdserverpb::RangeRequest;
 use kvtool::pb::etcdserverpb::kv_client::KvClient;
 use kvtool::pb::etcdserverpb::{
-    AlarmRequest, AlarmType, LeaseGrantRequest, LeaseLeasesRequest, alarm_request::AlarmAction,
+    AlarmRequest, AlarmType, LeaseGrantRequest, LeaseLeasesRequest, StatusRequest,
+    alarm_request::AlarmAction,
 };
 use serde_json::{Value, json};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -204,35 +205,47 @@ async fn compact_older_than_takes_the_newest_sample_of_that_age() {
     }
 }
 
-/// A full keyspace grants no lease.
+/// A full keyspace grants no lease, so the sample after its last write is in a file.
 #[tokio::test(flavor = "multi_thread")]
-async fn compact_older_than_in_a_full_keyspace_needs_an_earlier_sample() {
+async fn compact_older_than_gets_a_full_keyspace_out_of_nospace() {
     for program in programs("compact --older-than in a full keyspace") {
-        for has_sample in [false, true] {
-            let mut keyspace = Keyspace::new(&program).await;
-            keyspace.put("a", "1").await;
-            keyspace.put("a", "2").await;
-            if has_sample {
-                keyspace.add_sample(2, 2).await;
-            }
-            let alarm = AlarmRequest {
-                action: AlarmAction::Activate.into(),
-                alarm: AlarmType::Nospace.into(),
-                ..AlarmRequest::default()
-            };
-            keyspace.client.maintenance.alarm(alarm).await.unwrap();
+        let mut keyspace = Keyspace::new(&program).await;
+        let sampled = keyspace.put("a", "1").await;
+        keyspace.add_sample(sampled, 2).await;
+        let last = keyspace.put("a", "2").await;
 
-            if has_sample {
-                let (report, warning) = keyspace.warned(&["compact", "--older-than=1h"]);
-                assert!(report.starts_with("compacted to revision 2"), "{report}");
-                assert!(warning.contains("kvtool defrag"), "{warning}");
-            } else {
-                let (code, _, error) = keyspace.fail(&["compact", "--older-than=1h"]);
-                assert_eq!(code, 4, "{error}");
-                assert!(error.contains("--keep-last"), "{error}");
-                assert!(error.contains("database space exceeded"), "{error}");
-            }
+        let members = keyspace.client.maintenance.status(StatusRequest {}).await;
+        let alarm = AlarmRequest {
+            action: AlarmAction::Activate.into(),
+            alarm: AlarmType::Nospace.into(),
+            member_id: members.unwrap().into_inner().header.unwrap().member_id,
+        };
+        keyspace.client.maintenance.alarm(alarm).await.unwrap();
+
+        let state = tempfile::tempdir().unwrap();
+        let compact = |flags: &[&str]| {
+            let mut command = keyspace.command(&[&["compact", "-ojson"], flags].concat());
+            command.env("XDG_STATE_HOME", state.path());
+            command
+        };
+        let target = |report: &str| {
+            serde_json::from_str::<Value>(report).unwrap()["compact_revision"].clone()
+        };
+
+        // The file is too new for both runs.
+        for _ in 0..2 {
+            let (code, report, error) = failed(compact(&["--older-than=1h"]));
+            assert!(code == 4 && error.contains("NOSPACE stays"), "{error}");
+            assert_eq!(target(&report), sampled);
         }
+
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        let report = succeeded(compact(&["--older-than=1s", "--defrag"]));
+        assert_eq!(target(&report), last);
+
+        succeeded(compact(&["--older-than=1s"]));
+        assert_eq!(state.path().join("kvtool").read_dir().unwrap().count(), 0);
+        keyspace.put("a", "3").await;
     }
 }
 

@@ -4,15 +4,18 @@
 //! does the work of `kvtool defrag`. `--bump-revision` takes the place of the first two steps, because
 //! raising the revision also marks all history as compacted.
 //!
-//! For `--older-than`, `samples` remembers which revision was current at each earlier run.
+//! For `--older-than`, `samples` remembers which revision was current at each earlier run, with the
+//! help of `sample_file` while the keyspace is full.
 
 mod estimate;
+mod sample_file;
 mod samples;
 
 use super::all_groups::{self, Cluster};
 use super::all_tenants;
 use super::defrag::{self, Mode};
 use super::each::Reported;
+use super::refusal;
 use super::scope::ScopeArgs;
 use crate::cli::commands::waiting::waiting;
 use crate::client::endpoint::ClientArgs;
@@ -21,6 +24,7 @@ use crate::client::kine::{self, Kine};
 use crate::client::survey::alarm_in;
 use crate::client::{Client, Dialer, is_compacted};
 use crate::copy::upstream::scope::Scope;
+use crate::copy::upstream::tenants::some_of;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::clock_warning;
 use crate::mvcc::keyspace::clock::now_ms;
@@ -31,14 +35,21 @@ use crate::pb::etcdserverpb::{CompactionRequest, StatusRequest};
 use crate::pb::kvtool::admin::v1::BumpRevisionRequest;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::shard::clusters::Service;
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use estimate::{Estimate, estimate};
+use sample_file::SampleFile;
 use samples::{Sample, Samples};
 use serde::Serialize;
+use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
+use tokio::time::sleep;
 use tonic::{Code, Request, Status};
+
+/// How long a server may take to end the NOSPACE alarm of a tenant that has space again.
+const DISARM_PATIENCE: Duration = Duration::from_secs(10);
+const DISARM_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Discard old revisions
 ///
@@ -64,7 +75,8 @@ Examples:
 A server does not record when each revision was written. With --older-than, each run therefore notes
 the current time and revision in the cluster, and compacts to the newest noted revision that is old
 enough. The first run only takes a note. Nothing newer than the duration is ever discarded. The notes
-are up to about 50 leases without keys, whose IDs begin with 6b76.
+are up to about 50 leases without keys, whose IDs begin with 6b76. A full keyspace grants no lease, so
+its note is a file in $XDG_STATE_HOME/kvtool (~/.local/state/kvtool) until it has space again.
 
 JSON and YAML fields:
   endpoint, outcome (compacted, already-compacted, nothing-to-do or dry-run), revision (at the start),
@@ -75,8 +87,9 @@ JSON and YAML fields:
   For all tenants: tenants (each with name, error and the fields above)
   For a sharded service: master and groups (each with name, error and the fields above)
 
-The exit code is 0 if there was nothing to do or the revision was already compacted, and 4 if the
-revision does not exist yet. See kvtool --help for the other exit codes."
+The exit code is 0 if there was nothing to do or the revision was already compacted. It is 4 if the
+revision does not exist yet, or if NOSPACE stays after a run with --older-than or --defrag. See
+kvtool --help for the other exit codes."
 )]
 pub struct CompactArgs {
     /// Compact to this revision
@@ -99,17 +112,12 @@ pub struct CompactArgs {
     /// Use 1000000000. The new revision comes from the clock, so it also exceeds those of earlier
     /// recoveries. Run this after the store has gone back to an earlier state, such as a FoundationDB
     /// backup. All history is compacted and every watch is cancelled, so Kubernetes reloads its caches.
-    /// Servers before 0.3.0 keep their watches. The command does not wait for deletion.
+    /// The command does not wait for deletion.
     #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(1..=BUMP_MAX), conflicts_with_all = ["dry_run", "defrag"])]
     bump_revision: Option<i64>,
-    /// Accepted for the scripts of earlier releases, which kept their samples in a file
-    #[arg(
-        long = "state",
-        value_name = "FILE",
-        requires = "older_than",
-        hide = true
-    )]
-    _state: Option<PathBuf>,
+    /// Keep the sample of a full keyspace next to this file
+    #[arg(long, value_name = "FILE", requires = "older_than", hide = true)]
+    state: Option<PathBuf>,
     /// Do not wait for the old versions to be deleted
     #[arg(long)]
     no_wait: bool,
@@ -148,6 +156,9 @@ struct Report {
     defrag: Option<defrag::Report>,
     defragmented: Vec<Defragmented>,
     estimate: Option<Estimate>,
+    /// Whether the keyspace rejected writes before the compaction.
+    #[serde(skip)]
+    was_full: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -191,6 +202,7 @@ impl Defragmented {
 
 /// The server's state before the compaction.
 struct ServerState {
+    cluster_id: u64,
     revision: i64,
     size: Size,
     /// Whether a NOSPACE alarm is stored. That of a full disk or FoundationDB ends by itself.
@@ -208,7 +220,7 @@ pub(crate) async fn run(mut args: CompactArgs) -> Result<()> {
 
     match scope {
         Scope::Keyspace | Scope::Group(_) => {
-            let (report, outcome) = run_on(&args, dialer, client).await?;
+            let (report, outcome) = run_on_cluster(&args, dialer, client).await?;
             args.output.print(&report, draw)?;
             outcome
         }
@@ -234,7 +246,7 @@ async fn run_on_service(args: &CompactArgs) -> Result<()> {
         if let Some(name) = &cluster.group {
             service.require_group(&client, name).await?;
         }
-        run_on(args, dialer, client).await
+        run_on_cluster(args, dialer, client).await
     };
     let (reports, outcome) = all_groups::each(&service, compact_one).await?;
     outcome.and(reports.print(&args.output, draw))
@@ -242,27 +254,84 @@ async fn run_on_service(args: &CompactArgs) -> Result<()> {
 
 /// The tenants share their servers' files, so those are defragmented only once, at the end.
 async fn run_on_tenants(mut args: CompactArgs, operator: &Dialer) -> Result<()> {
+    let must_end_nospace = args.must_end_nospace();
     let wants_defragmentation = std::mem::take(&mut args.defrag);
     let manifest = all_tenants::list(&args.client).await?;
+    let mut full = Vec::new();
     all_tenants::each(&manifest, &args.output, draw, async |name: &str| {
         let dialer = operator.for_tenant(Some(name));
         let client = dialer.connect().await?;
-        run_on(&args, dialer, client).await
+        let (report, outcome) = run_on(&args, dialer, client).await?;
+        if report.was_full && must_end_nospace {
+            full.push(name.to_owned());
+        } else if report.was_full {
+            warn_of_nospace();
+        }
+        Ok((report, outcome))
     })
     .await?;
 
-    if !wants_defragmentation {
-        return Ok(());
+    if wants_defragmentation {
+        let mode = Mode::new(args.dry_run, None);
+        let (report, outcome) = defrag::run_on(&args.defrag_rules, mode, operator).await?;
+        // A scheduled job that goes well prints nothing to stderr.
+        if std::io::stderr().is_terminal() {
+            for done in report.members.iter().filter_map(Defragmented::of) {
+                progress::note(format_args!("defragmented {}", done.endpoint));
+            }
+        }
+        outcome?;
     }
-    let mode = Mode::new(args.dry_run, None);
-    let (report, outcome) = defrag::run_on(&args.defrag_rules, mode, operator).await?;
-    for done in report.members.iter().filter_map(Defragmented::of) {
-        progress::note(format_args!("defragmented {}", done.endpoint));
-    }
-    outcome
+    wait_for_space(operator, full).await
 }
 
-/// Compacts the cluster that `client` is connected to.
+/// Waits until the server has ended the NOSPACE alarms of the `full` tenants.
+async fn wait_for_space(operator: &Dialer, full: Vec<String>) -> Result<()> {
+    let deadline = Instant::now() + DISARM_PATIENCE;
+    let mut still_full = Vec::new();
+    for name in full {
+        let mut client = operator.for_tenant(Some(&name)).connect().await?;
+        while server_state(&mut client).await?.has_nospace_alarm {
+            if Instant::now() >= deadline {
+                still_full.push(name);
+                break;
+            }
+            sleep(DISARM_POLL_INTERVAL).await;
+        }
+    }
+
+    ensure!(
+        still_full.is_empty(),
+        refusal(&format!(
+            "NOSPACE stays for {}: with --tenant, `kvtool doctor <connection flags>` shows whether \
+             keys or their history take the space",
+            some_of(&still_full)
+        ))
+    );
+    Ok(())
+}
+
+/// Like [`run_on`], but also reports a NOSPACE alarm that no defragmentation has dealt with.
+async fn run_on_cluster(
+    args: &CompactArgs,
+    dialer: Dialer,
+    client: Client,
+) -> Result<Reported<Report>> {
+    let (report, mut outcome) = run_on(args, dialer, client).await?;
+    if report.was_full && !args.defrag {
+        if args.must_end_nospace() {
+            outcome = outcome.and(Err(refusal(
+                "NOSPACE stays, so writes fail: add --defrag, which clears it once enough history \
+                 is discarded. If that history is not old enough yet, use --keep-last",
+            )));
+        } else {
+            warn_of_nospace();
+        }
+    }
+    Ok((report, outcome))
+}
+
+/// Compacts the keyspace that `client` is connected to.
 async fn run_on(
     args: &CompactArgs,
     dialer: Dialer,
@@ -278,9 +347,28 @@ async fn run_on(
         ));
     }
 
-    let target = match args.bump_revision {
-        Some(revisions) => Some(raise_revision(&client, revisions).await?),
-        None => args.choose_target(&mut client, initial.revision).await?,
+    let mut was_full = initial.has_nospace_alarm;
+    let target = if let Some(revisions) = args.bump_revision {
+        Some(raise_revision(&client, revisions).await?)
+    } else if let Some(age) = args.older_than {
+        // A user who may not compact learns that at the first run, and leaves no sample.
+        rehearse(&mut client).await?;
+
+        let file = SampleFile::new(&dialer, initial.cluster_id, args.state.as_deref());
+        let current = Sample {
+            revision: initial.revision,
+            time: now_ms() / 1000,
+        };
+        let mut samples = Samples::load(&client, &file, current).await?;
+        if !args.dry_run {
+            was_full |= samples.save(&client, &file, age).await?;
+        }
+        samples.older_than(age)
+    } else {
+        let oldest_kept = args.keep_last.map(|keep| initial.revision - keep);
+        args.revision
+            .or(oldest_kept)
+            .filter(|revision| *revision > 0)
     };
 
     let started = Instant::now();
@@ -314,11 +402,6 @@ async fn run_on(
             Ok((report, outcome)) => (defrag, later_steps) = (Some(report), outcome),
             Err(error) => later_steps = Err(error.context("cannot defragment")),
         }
-    } else if initial.has_nospace_alarm {
-        progress::warn(
-            "writes fail until the NOSPACE alarm is cleared: run `kvtool defrag <connection \
-             flags>`",
-        );
     }
 
     let after = size_after(&client).await;
@@ -336,6 +419,7 @@ async fn run_on(
         defrag,
         defragmented,
         estimate: estimated,
+        was_full,
     };
     Ok((report, later_steps.and(after.map(drop))))
 }
@@ -371,27 +455,17 @@ async fn try_estimate(dialer: &Dialer, target: i64, initial: &ServerState) -> Op
     }
 }
 
-impl CompactArgs {
-    /// Returns the revision to compact to, or `None` if there is nothing to discard. With
-    /// `--older-than`, this also records a sample, except in a dry run.
-    async fn choose_target(&self, client: &mut Client, revision: i64) -> Result<Option<i64>> {
-        let target = match (self.revision, self.keep_last, self.older_than) {
-            (Some(revision), ..) => Some(revision),
-            (_, Some(keep), _) => Some(revision - keep),
-            (_, _, Some(age)) => {
-                // A user who may not compact learns that at the first run, and leaves no sample.
-                rehearse(client).await?;
+fn warn_of_nospace() {
+    progress::warn(
+        "writes fail until the NOSPACE alarm is cleared: run `kvtool defrag <connection flags>`",
+    );
+}
 
-                let time = now_ms() / 1000;
-                let samples = Samples::load(client, Sample { revision, time }).await?;
-                if !self.dry_run {
-                    samples.save(client, age).await?;
-                }
-                samples.older_than(age)
-            }
-            _ => None,
-        };
-        Ok(target.filter(|revision| *revision > 0))
+impl CompactArgs {
+    /// Returns whether the run fails if it leaves a keyspace full. Any other run may be the step of
+    /// a recovery that comes before `kvtool defrag`.
+    fn must_end_nospace(&self) -> bool {
+        (self.older_than.is_some() || self.defrag) && !self.dry_run
     }
 }
 
@@ -422,6 +496,7 @@ async fn server_state(client: &mut Client) -> Result<ServerState> {
     let status = client.maintenance.status(request).await?.into_inner();
     let header = status.header.unwrap_or_default();
     Ok(ServerState {
+        cluster_id: header.cluster_id,
         revision: header.revision,
         has_nospace_alarm: status
             .errors
@@ -467,10 +542,7 @@ fn draw(report: &Report) -> String {
     let headline = match report.outcome {
         // Only `--bump-revision` has a target far above the revision at the start.
         Outcome::Compacted if target - revision >= JUMP_MIN => {
-            format!(
-                "raised the revision from {revision} to {target}; servers of 0.3.0 or later \
-                 cancel all watches"
-            )
+            format!("raised the revision from {revision} to {target}, which cancels all watches")
         }
         Outcome::Compacted if report.waited => {
             format!("compacted to revision {target} of {revision} in {seconds:.1} s")

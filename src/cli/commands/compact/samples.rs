@@ -9,12 +9,16 @@
 //! The time that a lease has left would be no measure of its age, because etcd renews all leases
 //! when its leader changes.
 
+use super::sample_file::SampleFile;
 use crate::client::Client;
+use crate::client::errors::error_message;
 use crate::client::scan::within_rate;
 use crate::error::Error;
 use crate::mvcc::keyspace::bump::EPOCH_MS;
+use crate::output::progress;
 use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseLeasesRequest, LeaseRevokeRequest};
 use anyhow::{Context, Result, ensure};
+use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use tonic::Status;
 
@@ -26,7 +30,7 @@ const SAMPLES_PER_AGE: u32 = 50;
 const TIME_MIN: i64 = EPOCH_MS / 1000;
 
 /// A revision, and a time at which it had been written.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sample {
     pub revision: i64,
     /// Seconds since the Unix epoch.
@@ -37,11 +41,13 @@ pub struct Sample {
 pub struct Samples {
     earlier: Vec<Sample>,
     current: Sample,
+    /// The sample from the [`SampleFile`], which counts only while the keyspace is full.
+    on_file: Option<Sample>,
 }
 
 impl Samples {
     /// Reads the samples up to the `current` revision.
-    pub async fn load(client: &Client, current: Sample) -> Result<Self> {
+    pub async fn load(client: &Client, file: &SampleFile, current: Sample) -> Result<Self> {
         let request = client.request(LeaseLeasesRequest {});
         let listed = client.lease.clone().lease_leases(request).await;
         let listed = listed.context("cannot list the leases that record the earlier runs")?;
@@ -61,17 +67,30 @@ impl Samples {
                 earlier.push(Sample { revision, time });
             }
         }
-        Ok(Self { earlier, current })
+
+        // A file that is older than a lease is from an earlier time without space.
+        let on_file = file.read().filter(|sample| {
+            let is_latest = earlier.iter().all(|other| other.time <= sample.time);
+            is_latest && sample.revision <= current.revision
+        });
+        Ok(Self {
+            earlier,
+            current,
+            on_file,
+        })
     }
 
     /// Returns the newest revision that was current at least `age` ago, so that compacting to it
     /// discards nothing newer.
     pub fn older_than(&self, age: Duration) -> Option<i64> {
-        // Times are truncated to seconds, so the sample's whole second must be old enough.
-        let age_min = age.saturating_add(Duration::from_secs(1));
-        let is_old = |sample: &&Sample| self.age_of(sample) >= age_min;
-        let old = self.earlier.iter().filter(is_old);
+        let all = self.earlier.iter().chain(&self.on_file);
+        let old = all.filter(|sample| self.is_old(sample, age));
         old.map(|sample| sample.revision).max()
+    }
+
+    fn is_old(&self, sample: &Sample, age: Duration) -> bool {
+        // Times are truncated to seconds, so the sample's whole second must be old enough.
+        self.age_of(sample) >= age.saturating_add(Duration::from_secs(1))
     }
 
     /// A sample from a clock that is ahead has the age 0.
@@ -89,7 +108,38 @@ impl Samples {
     }
 
     /// Records the current sample, and removes those that a compaction by `age` makes useless.
-    pub async fn save(&self, client: &Client, age: Duration) -> Result<()> {
+    /// Returns whether the keyspace is full.
+    pub async fn save(
+        &mut self,
+        client: &Client,
+        file: &SampleFile,
+        age: Duration,
+    ) -> Result<bool> {
+        let mut is_full = false;
+        if self.needs_current(age) {
+            let granted = self.try_grant_current(client).await;
+            is_full = !granted
+                .context("cannot record this run in a lease (--keep-last does not need one)")?;
+        }
+
+        if !is_full {
+            self.on_file = None;
+            file.remove();
+        } else if self.on_file.is_none_or(|sample| self.is_old(&sample, age))
+            && let Err(error) = file.write(self.current)
+        {
+            // The earlier samples may still allow a compaction.
+            progress::warn(format_args!(
+                "cannot record this run: {}",
+                error_message(&error)
+            ));
+        }
+
+        self.remove_useless(client, age).await?;
+        Ok(is_full)
+    }
+
+    async fn remove_useless(&self, client: &Client, age: Duration) -> Result<()> {
         let target = self.older_than(age).unwrap_or_default();
         for sample in self.earlier.iter().filter(|old| old.revision < target) {
             let id = FIRST_ID + sample.revision;
@@ -103,15 +153,11 @@ impl Samples {
                 revoked => drop(revoked.context("cannot remove the lease of an earlier run")?),
             }
         }
-
-        if self.needs_current(age) {
-            let granted = self.grant_current(client).await;
-            granted.context("cannot record this run in a lease (--keep-last does not need one)")?;
-        }
         Ok(())
     }
 
-    async fn grant_current(&self, client: &Client) -> Result<()> {
+    /// Returns `false` if the keyspace has no space for the lease.
+    async fn try_grant_current(&self, client: &Client) -> Result<bool> {
         let id = FIRST_ID.checked_add(self.current.revision);
         let grant = LeaseGrantRequest {
             id: id.context("the revision is too high")?,
@@ -127,13 +173,12 @@ impl Samples {
                 .await
         };
         let Err(status) = within_rate(send).await else {
-            return Ok(());
+            return Ok(true);
         };
         match error_of(&status) {
             // Another run has been faster.
-            Error::LeaseExists => Ok(()),
-            // A full keyspace needs its compaction most, and the earlier samples allow one.
-            Error::NoSpace if !self.earlier.is_empty() => Ok(()),
+            Error::LeaseExists => Ok(true),
+            Error::NoSpace => Ok(false),
             _ => Err(status.into()),
         }
     }
@@ -154,6 +199,7 @@ mod tests {
         Samples {
             earlier: Vec::from(earlier.map(|(time, revision)| Sample { revision, time })),
             current: Sample { revision, time },
+            on_file: None,
         }
     }
 
