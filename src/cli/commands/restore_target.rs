@@ -48,6 +48,7 @@ pub struct TargetArgs {
 }
 
 /// An open target store and the instance to write.
+#[derive(Clone)]
 pub struct Target {
     /// The open store.
     pub store: Store,
@@ -194,6 +195,14 @@ impl Target {
             directory,
             etcd,
         })
+    }
+
+    /// Returns the target for another instance of the open store. It is not closed by itself.
+    pub fn for_instance(&self, instance: &str) -> Self {
+        Self {
+            instance: instance.to_owned(),
+            ..self.clone()
+        }
     }
 
     /// Restores a snapshot into the instance, and shows a progress bar.

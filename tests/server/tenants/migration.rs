@@ -71,3 +71,40 @@ async fn renamed_copy_fails_when_the_first_tenant_arrives() {
     assert!(!follower.wait_exit().success());
     assert!(follower.log().contains("now has tenants"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn store_is_opened_once_for_all_tenants() {
+    let openings = async |tenants: usize| {
+        let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+        for number in 0..tenants {
+            put(&site, &format!("t{number}"), "first").await;
+        }
+
+        let migrate = site.operator(&["migrate", "--data-dir=copy"]);
+        let mut traced = support::clean("strace");
+        traced.args(["-f", "--seccomp-bpf", "--trace=flock"]);
+        traced.arg(migrate.get_program()).args(migrate.get_args());
+        traced.envs(
+            migrate
+                .get_envs()
+                .filter_map(|(name, value)| Some((name, value?))),
+        );
+        let output = traced
+            .current_dir(migrate.get_current_dir().unwrap())
+            .output()
+            .ok()?;
+        assert!(output.status.success(), "{output:?}");
+        // Opening a store locks its directory.
+        Some(
+            String::from_utf8_lossy(&output.stderr)
+                .matches("flock(")
+                .count(),
+        )
+    };
+
+    let Some(for_one) = openings(1).await else {
+        return support::skip("the openings of a migration's store", "there is no strace");
+    };
+    assert!(for_one > 0);
+    assert_eq!(openings(5).await, Some(for_one));
+}

@@ -230,7 +230,7 @@ pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
     }
 
     let instance = target.1.clone();
-    match Box::pin(run.copy(&dialer, target, part, None)).await {
+    match Box::pin(run.copy(target, part)).await {
         Err(error)
             if matches!(
                 error.downcast_ref::<SourceError>(),
@@ -285,21 +285,11 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Copies the keyspace that `dialer` selects.
-    async fn copy(
-        &mut self,
-        dialer: &Dialer,
-        (backend, instance): (Backend, String),
-        part: Part,
-        settings: Option<Settings>,
-    ) -> Result<Report> {
-        let mut source = connect(dialer).await?;
-        let cluster = source.cluster;
-        // A round of all tenants has already opened the store for writing.
-        if matches!(part, Part::Whole | Part::OwnKeyspace)
-            && let Some(store) = inspect(&backend).await?
-        {
-            copied_revision(&store, &instance, cluster).await?;
+    /// Copies one keyspace, for which it opens and closes the store.
+    async fn copy(&mut self, (backend, instance): (Backend, String), part: Part) -> Result<Report> {
+        let mut source = connect(self.dialer).await?;
+        if let Some(store) = inspect(&backend).await? {
+            copied_revision(&store, &instance, source.cluster).await?;
         }
 
         let interruption = &mut self.interruption;
@@ -307,9 +297,26 @@ impl<'a> Run<'a> {
         let filled = filling.await.map_err(with_remedy)?;
 
         let target = Target::open(backend, instance).await?;
+        let (copied, is_restored) = self.copy_into(source, &target, part, filled, None).await;
+        let closed = target.close(is_restored).await;
+        let report = copied?;
+        closed.map(|()| report)
+    }
+
+    /// Copies a keyspace into an open store, and also returns whether the target has its snapshot.
+    /// `filled` is the number of changes in that snapshot, if the caller has just restored it.
+    async fn copy_into(
+        &mut self,
+        source: Upstream<'_>,
+        target: &Target,
+        part: Part,
+        filled: Option<usize>,
+        settings: Option<Settings>,
+    ) -> (Result<Report>, bool) {
+        let cluster = source.cluster;
         let mut migration = Migration {
             source,
-            target: &target,
+            target,
             owner: settings
                 .as_ref()
                 .map_or(&[][..], |settings| &settings.owner[..]),
@@ -342,11 +349,9 @@ impl<'a> Run<'a> {
         if is_restored.get()
             && let Err(error) = copied
         {
-            copied = Err(clean_up(&target, cluster, error).await);
+            copied = Err(clean_up(target, cluster, error).await);
         }
-        let closed = target.close(is_restored.get()).await;
-        let report = copied.map_err(with_remedy)?;
-        closed.map(|()| report)
+        (copied.map_err(with_remedy), is_restored.get())
     }
 }
 

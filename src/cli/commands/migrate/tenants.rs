@@ -4,9 +4,9 @@
 //! their changes in *rounds*, one tenant after another. The last round is an ordinary run.
 
 use super::follow::CutOver;
-use super::{MigrateArgs, Part, Report, Run, draw, plan, unless_interrupted};
+use super::{MigrateArgs, Part, Report, Run, connect, draw, plan, unless_interrupted};
 use crate::cli::commands::all_tenants;
-use crate::cli::commands::restore_target::NewDirectory;
+use crate::cli::commands::restore_target::{NewDirectory, Target};
 use crate::cli::interruptible;
 use crate::client::Dialer;
 use crate::copy::upstream::SourceError;
@@ -14,8 +14,6 @@ use crate::copy::upstream::tenants::{Manifest, some_of};
 use crate::error::{Error, Interrupted, UsageError};
 use crate::mvcc::snapshot::{Mirror, has_copy_or_reserve};
 use crate::output::progress;
-use crate::server::open_for_restore;
-use crate::server::settings::Backend;
 use crate::store::Store;
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeMap;
@@ -37,7 +35,8 @@ struct Position {
 /// The tenants of one round, and the store that is ready for their copies.
 struct Round {
     manifest: Manifest,
-    backend: Backend,
+    /// The store stays open, because the time to open it grows with the number of tenants.
+    target: Target,
     /// A new directory is finished only after the last tenant.
     new_directory: Option<NewDirectory>,
 }
@@ -76,7 +75,7 @@ pub(super) async fn copy_all(run: &mut Run<'_>) -> Result<()> {
         Ok((report, outcome))
     };
     let copied = all_tenants::each(&round.manifest, &args.output, draw, copy_one).await;
-    round.finish(copied)?;
+    round.finish(copied).await?;
 
     let listed = all_tenants::list(&args.client).await?.tenants.into_keys();
     let new = Vec::from_iter(listed.filter(|name| names.binary_search(name).is_err()));
@@ -145,7 +144,7 @@ async fn copy_round(run: &mut Run<'_>, positions: &mut Positions) -> Result<()> 
         Ok(())
     };
     let copied = copy_each.await;
-    round.finish(copied)
+    round.finish(copied).await
 }
 
 async fn has_tenant(args: &MigrateArgs, name: &str) -> Result<bool> {
@@ -170,37 +169,47 @@ fn check_instance_flag(args: &MigrateArgs, manifest: &Manifest) -> Result<()> {
 
 impl Round {
     async fn begin(args: &MigrateArgs, positions: &mut Positions) -> Result<Self> {
-        let (mut backend, _) = args.target.clone().backend()?;
+        let (mut backend, instance) = args.target.clone().backend()?;
         let manifest = all_tenants::list(&args.client).await?;
         check_instance_flag(args, &manifest)?;
 
         let new_directory = NewDirectory::begin(&mut backend)?;
-        let store = open_for_restore(backend.clone()).await?;
-        let prepared = prepare(&store, &manifest, positions).await;
-        let closed = store.close().await.map_err(Error::from);
-        prepared?;
-        closed.context("cannot close the store")?;
+        let target = Target::open(backend, instance).await?;
+        if let Err(error) = prepare(&target.store, &manifest, positions).await {
+            // This error is more useful than one of closing the store.
+            let _ = target.store.close().await;
+            return Err(error.into());
+        }
 
         Ok(Self {
             manifest,
-            backend,
+            target,
             new_directory,
         })
     }
 
     async fn copy(&self, run: &mut Run<'_>, name: &str, part: Part) -> Result<Report> {
         let dialer = run.dialer.for_tenant(Some(name));
-        let target = (self.backend.clone(), name.to_owned());
-        let settings = self.manifest.tenants[name].settings();
-        run.copy(&dialer, target, part, Some(settings.into())).await
+        let source = connect(&dialer).await?;
+        let target = self.target.for_instance(name);
+        let settings = Some(self.manifest.tenants[name].settings().into());
+        let (copied, is_restored) = run.copy_into(source, &target, part, None, settings).await;
+        if !is_restored {
+            target.remove_partial_copy().await;
+        }
+        copied
     }
 
-    fn finish(self, copied: Result<()>) -> Result<()> {
+    async fn finish(self, copied: Result<()>) -> Result<()> {
+        let closed = self.target.store.close().await.map_err(Error::from);
+        let closed = closed.context("cannot close the store");
+        drop(self.target);
+
         let is_interrupted = matches!(&copied, Err(error) if error.is::<Interrupted>());
         match self.new_directory {
             // A tenant that has failed must not make the copies of the others unusable.
-            Some(directory) if !is_interrupted => copied.and(directory.finish()),
-            _ => copied,
+            Some(directory) if closed.is_ok() && !is_interrupted => copied.and(directory.finish()),
+            _ => closed.and(copied),
         }
     }
 }
