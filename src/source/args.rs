@@ -8,6 +8,7 @@ use super::operand::{Operand, Point};
 use crate::client::endpoint::ClientArgs;
 #[cfg(feature = "backup")]
 use crate::copy::backup::{Archive, Target};
+use crate::copy::upstream::tenants::{MANIFEST, snapshot_of};
 use crate::error::UsageError;
 use crate::files::input::{self, STDIN};
 use crate::output::encoding::shell_bytes;
@@ -34,6 +35,8 @@ pub(crate) enum Location {
     EtcdDirectory(PathBuf),
     /// The snapshot of a sharded service, or of one of its partitions.
     ServiceSnapshot(PathBuf),
+    /// The directory with the snapshots of all tenants.
+    TenantSnapshots(PathBuf),
     /// A snapshot or a dump.
     File {
         path: PathBuf,
@@ -129,7 +132,8 @@ pub(crate) struct SourceArgs {
     /// Read a snapshot file
     ///
     /// The file may be etcd's or kvtool's, compressed or not, or a copy of etcd's member/snap/db.
-    /// It may be a pipe, or - for standard input. The snapshot of a sharded service is a directory.
+    /// It may be a pipe, - for standard input, or the URL of an object. The snapshot of all tenants
+    /// or of a sharded service is a directory.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["data_dir", "store"])]
     snapshot: Option<PathBuf>,
     /// Read the data directory of a stopped etcd or kvtool
@@ -213,7 +217,11 @@ impl SourceArgs {
         // does `--tenant` with a snapshot.
         let target = self.client.clone();
         self.endpoints_flag.0 = false;
-        if self.snapshot.is_some() {
+        if self
+            .snapshot
+            .as_ref()
+            .is_some_and(|path| !has_tenants(path))
+        {
             self.client.tenant = None;
         }
         let (location, revision) = self.state(rev)?;
@@ -300,7 +308,8 @@ impl SourceArgs {
                 "--endpoints conflicts with --snapshot, --data-dir and --store: give one source",
             ));
         }
-        if self.client.tenant.is_some() && is_offline {
+        let can_have_tenant = !is_offline || self.snapshot.as_deref().is_some_and(has_tenants);
+        if self.client.tenant.is_some() && !can_have_tenant {
             return Err(UsageError::new(TENANT_OF_STORE));
         }
 
@@ -320,6 +329,11 @@ impl SourceArgs {
 
         Ok(match &self.snapshot {
             Some(path) if SavedKeys::is_at(path) => Location::ServiceSnapshot(path.clone()),
+            Some(path) if has_tenants(path) => self.tenant_snapshots(path),
+            #[cfg(feature = "backup")]
+            Some(url) if url.to_string_lossy().contains("://") => {
+                Location::Backup(Archived::new(&url.to_string_lossy(), None, &self.backup))
+            }
             Some(path) => Location::Snapshot(path.clone()),
             None if is_store => match self.backend()? {
                 Backend::Raft(path) | Backend::Local(path) => self.directory(&path),
@@ -332,6 +346,14 @@ impl SourceArgs {
     /// Returns the backend that the flags and their environment variables select.
     pub(crate) fn backend(&self) -> Result<Backend, UsageError> {
         Backend::given(self.store.clone(), self.data_dir.clone(), self.fdb.clone())
+    }
+
+    /// Selects the snapshot of `--tenant` in `directory`, or else all of them.
+    fn tenant_snapshots(&self, directory: &Path) -> Location {
+        match &self.client.tenant {
+            Some(name) => Location::Snapshot(snapshot_of(directory, name)),
+            None => Location::TenantSnapshots(directory.to_owned()),
+        }
     }
 
     /// Finds the data in a directory, which may be kvtool's or etcd's. If kvtool has taken over
@@ -366,6 +388,8 @@ impl SourceArgs {
             .is_some_and(|(_, port)| port.parse::<u16>().is_ok());
         if SavedKeys::is_at(path) {
             Ok(Location::ServiceSnapshot(path.to_owned()))
+        } else if has_tenants(path) {
+            Ok(self.tenant_snapshots(path))
         } else if path.is_dir() {
             Ok(self.directory(path))
         } else if path.exists() || operand == STDIN {
@@ -390,6 +414,11 @@ impl SourceArgs {
     }
 }
 
+/// Returns whether a directory has the snapshots of all tenants.
+fn has_tenants(path: &Path) -> bool {
+    path.join(MANIFEST).is_file()
+}
+
 /// Returns whether a path is that of a file, a data directory or an archive.
 fn has_data(path: &Path) -> bool {
     #[cfg(feature = "backup")]
@@ -400,7 +429,9 @@ fn has_data(path: &Path) -> bool {
     // In `get NAME >NAME`, the shell has just created an empty file.
     let files = [path.to_owned(), path.join(FORMAT), path.join(ETCD_DATABASE)];
     let mut found = files.iter().filter_map(|file| file.metadata().ok());
-    found.any(|file| file.is_file() && file.len() > 0) || SavedKeys::is_at(path)
+    found.any(|file| file.is_file() && file.len() > 0)
+        || SavedKeys::is_at(path)
+        || has_tenants(path)
 }
 
 impl fmt::Display for Location {
@@ -409,6 +440,7 @@ impl fmt::Display for Location {
             Self::Server(client) => f.write_str(&client.endpoints.join(",")),
             Self::Snapshot(path)
             | Self::ServiceSnapshot(path)
+            | Self::TenantSnapshots(path)
             | Self::EtcdDirectory(path)
             | Self::File { path, .. } => f.write_str(&input::name(path)),
             #[cfg(feature = "backup")]

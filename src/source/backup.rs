@@ -1,14 +1,18 @@
-//! Reads a backup archive, by restoring one of its states to a temporary snapshot.
+//! Reads a backup archive, by restoring one of its states to a temporary snapshot. The URL of a
+//! snapshot in an object store looks the same, so that is read here too.
 
-use super::snapshot::Snapshot;
+use super::HashCheck;
+use super::snapshot::{Snapshot, unreadable};
 use crate::copy::backup::restore::restore;
-use crate::copy::backup::{Archive, CredentialArgs, IdentityArgs, Target};
+use crate::copy::backup::{Archive, CredentialArgs, IdentityArgs, Object, Target};
 use crate::copy::upstream::snapshot::database;
-use crate::files::input::TemporaryFile;
+use crate::error::UsageError;
+use crate::files::input::{Input, TemporaryFile};
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
-use anyhow::Result;
+use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueHint};
+use std::os::fd::AsRawFd;
 use std::path::Path;
 
 #[derive(Debug, Clone, Args)]
@@ -45,7 +49,41 @@ impl Archived {
         })
     }
 
-    pub(super) async fn open(&self) -> Result<Snapshot> {
+    pub(super) async fn open(&self, hash: HashCheck) -> Result<Snapshot> {
+        let restored = self.restore().await;
+        if restored
+            .as_ref()
+            .is_err_and(anyhow::Error::is::<UsageError>)
+            && let Ok(object) = Object::open(&self.url, self.args.credentials)
+            && object.exists().await.unwrap_or(false)
+        {
+            return self.download(&object, hash).await;
+        }
+        restored
+    }
+
+    async fn download(&self, object: &Object, hash: HashCheck) -> Result<Snapshot> {
+        let url = self.url.clone();
+        ensure!(
+            self.args.backup.as_ref() != Some(&url) && !matches!(self.target, Target::Time(_)),
+            UsageError::new(format!(
+                "{url} is a snapshot, and not an archive: give it as --snapshot, without a time"
+            ))
+        );
+
+        let copy = object.download().await;
+        let copy = copy.with_context(|| format!("cannot download {url}"))?;
+        let open = move || {
+            let input = Input::open(Path::new(&format!("/dev/fd/{}", copy.as_raw_fd())));
+            let input = input
+                .map_err(unreadable)
+                .with_context(|| format!("cannot read {url}"))?;
+            Snapshot::open(input, Path::new(&url), hash)
+        };
+        crate::runtime::task::spawn_blocking(open).await?
+    }
+
+    async fn restore(&self) -> Result<Snapshot> {
         let Self {
             url,
             target,
@@ -68,6 +106,8 @@ impl Archived {
         progress::note(format_args!("reading {restored}"));
 
         let reader = SnapshotReader::new(database(&file)?.0)?;
-        Ok(Snapshot::new(Path::new(url), reader, file))
+        let mut snapshot = Snapshot::new(Path::new(url), reader, file);
+        snapshot.is_from_archive = true;
+        Ok(snapshot)
     }
 }

@@ -110,6 +110,9 @@ impl Source {
             Location::ServiceSnapshot(path) => {
                 Self::ServiceSnapshot(Arc::new(SavedKeys::open(path).map_err(Error::from)?))
             }
+            Location::TenantSnapshots(_) => bail!(UsageError::new(format!(
+                "{location} has the snapshots of all tenants: choose one with --tenant"
+            ))),
             Location::File {
                 path,
                 format,
@@ -122,7 +125,7 @@ impl Source {
                 tokio::task::spawn_blocking(open).await??
             }
             #[cfg(feature = "backup")]
-            Location::Backup(archived) => Self::Snapshot(Arc::new(archived.open().await?)),
+            Location::Backup(archived) => Self::Snapshot(Arc::new(archived.open(hash).await?)),
             Location::Store(backend, instance) => {
                 let (stored, _scratch) = Stored::open(backend, instance.as_deref()).await?;
                 let stored = Arc::new(stored);

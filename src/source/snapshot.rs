@@ -27,6 +27,8 @@ pub(crate) struct Snapshot {
     pub(crate) reader: SnapshotReader,
     /// The unpacked file.
     pub(crate) file: File,
+    /// Whether the file was built from an archive, and so has never had a hash.
+    pub(crate) is_from_archive: bool,
     /// Whether this stands for a data directory whose WAL may have newer writes.
     is_behind_log: bool,
     leases: OnceLock<Result<HashMap<i64, i64>, Error>>,
@@ -133,6 +135,7 @@ impl Snapshot {
         Self {
             name: input::name(path),
             path: path.to_owned(),
+            is_from_archive: false,
             reader,
             file,
             is_behind_log: false,

@@ -46,6 +46,10 @@ impl Object {
         Ok(bytes)
     }
 
+    pub(crate) async fn exists(&self) -> Result<bool> {
+        Ok(self.bucket.has(&self.name).await?)
+    }
+
     /// Copies the object into a temporary file without a name.
     pub(crate) async fn download(&self) -> Result<File> {
         let response = self.bucket.get(&self.name).await?;

@@ -19,6 +19,9 @@ use anyhow::{Context, Result, ensure};
 use aws_lc_rs::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::Read;
+use std::path::{Path, PathBuf};
 use tonic::{Code, Request, Status};
 
 /// The name of the [`Manifest`], and of the folder beside it that has the snapshots or archives.
@@ -257,6 +260,16 @@ impl Manifest {
         }
     }
 
+    /// Reads the manifest in a directory of snapshots.
+    pub(crate) fn read(directory: &Path) -> Result<Self> {
+        let path = directory.join(MANIFEST);
+        let mut bytes = Vec::new();
+        let read = |file: File| file.take(MANIFEST_BYTES_MAX).read_to_end(&mut bytes);
+        let failed = |error| UsageError::new(format!("cannot read {}: {error}", path.display()));
+        File::open(&path).and_then(read).map_err(failed)?;
+        Self::decode(&bytes)
+    }
+
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
         // The format is read by itself first, because a later one may not parse as a manifest.
         #[derive(Deserialize)]
@@ -285,6 +298,11 @@ impl Manifest {
 /// Returns the path of an instance's archive, or of its snapshot without `.db`.
 pub(crate) fn path_of(name: &str) -> String {
     format!("{FOLDER}/{}", file_name_of(name))
+}
+
+/// Returns the path of the snapshot of the instance `name` in `directory`, which may be a URL.
+pub(crate) fn snapshot_of(directory: &Path, name: &str) -> PathBuf {
+    directory.join(path_of(name) + ".db")
 }
 
 /// Returns the file name for a name that can hold any text. Each unusual byte becomes `_` and two

@@ -190,3 +190,43 @@ async fn compaction_by_age_fails_until_a_full_tenant_has_space() {
     site.operate(&job, 0);
     client.kv.put(put_request("a", value())).await.unwrap();
 }
+
+#[tokio::test]
+async fn snapshots_of_all_tenants_are_a_source() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    for tenant in ["one", "two"] {
+        let mut client = site.client(tenant).await;
+        client
+            .kv
+            .put(put_request("a", format!("of {tenant}")))
+            .await
+            .unwrap();
+    }
+    site.operate(&["snapshot", "save", "all"], 0);
+
+    let one = format!("--tenant={}", site.name("one"));
+    for source in ["--source=all", "--snapshot=all"] {
+        assert_eq!(
+            report_of(&site, &["check", source], "two")["checked"]["keys"],
+            1
+        );
+        assert_eq!(site.operate(&["dump", source], 0).0.lines().count(), 2);
+    }
+    let (value, _) = site.operate(&["get", "a", "--snapshot=all", &one], 0);
+    assert!(value.contains("of one"), "{value}");
+    site.operate(&["diff", "all", &one], 0);
+    assert!(
+        site.operate(&["get", "a", "--source=all"], 2)
+            .1
+            .contains("--tenant")
+    );
+    assert!(
+        site.operate(&["snapshot", "status", "all"], 2)
+            .1
+            .contains("kvtool check")
+    );
+
+    let file = format!("operator/all/tenants/{}.db", site.name("two"));
+    std::fs::remove_file(site.directory.path().join(file)).unwrap();
+    assert!(site.operate(&["check", "all"], 5).1.contains("is missing"));
+}

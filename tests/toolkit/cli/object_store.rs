@@ -27,6 +27,16 @@ async fn a_snapshot_is_saved_to_an_object_and_restored_from_it() {
                 fs::metadata(store.file(name)).unwrap().len()
             );
 
+            let read = |args: &[&str]| succeeded(store.reach(keyspace.command(args)));
+            assert!(read(&["diff", &url]).contains("9 unchanged"));
+            for command in [
+                &["check"][..],
+                &["check", "--snapshot"],
+                &["snapshot", "status"],
+            ] {
+                succeeded(store.reach(kvtool(&[command, &[url.as_str()]].concat())));
+            }
+
             let data = path_in(&keyspace.data, &name.replace('/', "-"));
             let restore = kvtool(&["snapshot", "restore", &url, "--data-dir", &data]);
             let restored = store.reach(restore).output().unwrap();
@@ -48,6 +58,10 @@ async fn a_snapshot_is_saved_to_an_object_and_restored_from_it() {
     }
 
     let mut bytes = fs::read(store.file("daily/plain.db")).unwrap();
+    fs::write(store.file("daily/plain.db"), &bytes[..bytes.len() - 32]).unwrap();
+    let (code, report, _) = failed(store.reach(kvtool(&["check", "s3://bucket/daily/plain.db"])));
+    assert!(code == 5 && report.contains("cut off"), "{report}");
+
     bytes[5_000_000] ^= 1;
     fs::write(store.file("daily/plain.db"), bytes).unwrap();
     let status = kvtool(&["snapshot", "status", "s3://bucket/daily/plain.db"]);

@@ -17,7 +17,8 @@ use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::{Client, ConnectError, ServerKind, foundationdb, kine};
 use crate::copy::upstream::scope::Scope;
-use crate::copy::upstream::tenants::some_of;
+use crate::copy::upstream::snapshot::corrupt;
+use crate::copy::upstream::tenants::{Manifest, snapshot_of, some_of};
 use crate::error::{EXIT_DATA, Error, UsageError};
 use crate::mvcc::check::{self, Findings, Kind};
 use crate::mvcc::reader::KeyspaceReader;
@@ -28,7 +29,7 @@ use crate::shard::snapshot::SavedKeys;
 use crate::source::store::Stored;
 use crate::source::{HashCheck, Location, OperandArgs, Source};
 use crate::store::{Store, StoreError};
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use bytes::Bytes;
 use clap::Args;
 use serde::Serialize;
@@ -47,8 +48,8 @@ const OTHER_MEMBERS: &str = "whether other members have the same data: check the
 /// Members that --endpoints omits are reached at their advertised URLs.
 ///
 /// The master of a sharded service stands for all groups, an operator's certificate for all
-/// tenants, and a data directory for all its instances. In the snapshot of a sharded service, each
-/// partition's file is verified against its hash and the configuration.
+/// tenants, and a data directory or a directory of snapshots for all its instances. In the snapshot
+/// of a sharded service, each partition's file is verified against its hash and the configuration.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -98,6 +99,7 @@ pub(crate) async fn run(mut args: CheckArgs) -> Result<()> {
     args.rev = revision;
     let scope = match &location {
         Location::Server(client) => args.scope.resolve(client).await?,
+        Location::TenantSnapshots(_) => args.scope.requested().unwrap_or(Scope::Tenants),
         _ => args.scope.requested().unwrap_or(Scope::Keyspace),
     };
 
@@ -117,6 +119,18 @@ pub(crate) async fn run(mut args: CheckArgs) -> Result<()> {
             all_tenants::each(&manifest, &args.output, draw, async |name: &str| {
                 let location = Location::Server(Box::new(client.for_tenant(name)));
                 run_one(&location, &args).await
+            })
+            .await
+        }
+        (Scope::Tenants, Location::TenantSnapshots(directory)) => {
+            let manifest = Manifest::read(directory)?;
+            all_tenants::each(&manifest, &args.output, draw, async |name: &str| {
+                let file = snapshot_of(directory, name);
+                ensure!(
+                    file.exists(),
+                    corrupt(&format!("{} is missing", file.display()))
+                );
+                run_one(&Location::Snapshot(file), &args).await
             })
             .await
         }
@@ -194,11 +208,11 @@ fn is_damage(error: &anyhow::Error) -> bool {
 
 async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Result<()> {
     let revision = args.rev;
-    let needs_hash = !args.skip_hash_check && !location.is_archive();
     let source = Source::open(location, HashCheck::Skip).await?;
 
     match &source {
         Source::Snapshot(snapshot) => {
+            let needs_hash = !args.skip_hash_check && !snapshot.is_from_archive;
             // The blocking task owns the report while it runs, and returns it even after an error.
             let snapshot = snapshot.clone();
             let mut task_report = std::mem::take(report);

@@ -4,7 +4,7 @@ use crate::cli::commands::all_tenants;
 use crate::cli::commands::scope::ScopeArgs;
 use crate::client::endpoint::ClientArgs;
 use crate::copy::upstream::scope::Scope;
-use crate::copy::upstream::tenants::some_of;
+use crate::copy::upstream::tenants::{Manifest, snapshot_of, some_of};
 use crate::error::{Error, UsageError};
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::tenant::replace::original_of;
@@ -12,6 +12,7 @@ use crate::source::store::{OpenStore, Stored};
 use crate::source::{HashCheck, Location, Source};
 use crate::store::StoreError;
 use anyhow::{Context, Result, bail};
+use std::path::Path;
 use std::sync::Arc;
 
 /// One keyspace or service.
@@ -47,6 +48,9 @@ impl Parts {
             (Some(Scope::Tenants), Location::Store(backend, None)) => {
                 return Self::of_instances(OpenStore::open(backend).await?, location).await;
             }
+            (None | Some(Scope::Tenants), Location::TenantSnapshots(directory)) => {
+                return Self::of_snapshots(directory, hash).await;
+            }
             (Some(Scope::Tenants), _) => bail!(UsageError::new(
                 "--all-tenants reads a server, or a store without --instance"
             )),
@@ -79,6 +83,18 @@ impl Parts {
             all.push(Part {
                 tenant: Some(name),
                 source: Source::open(&location, HashCheck::Verify).await?,
+            });
+        }
+        Ok(Self { all, _store: None })
+    }
+
+    async fn of_snapshots(directory: &Path, hash: HashCheck) -> Result<Self> {
+        let mut all = Vec::new();
+        for name in Manifest::read(directory)?.tenants.into_keys() {
+            let location = Location::Snapshot(snapshot_of(directory, &name));
+            all.push(Part {
+                tenant: Some(name),
+                source: Source::open(&location, hash).await?,
             });
         }
         Ok(Self { all, _store: None })

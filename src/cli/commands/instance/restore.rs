@@ -12,7 +12,7 @@ use crate::client::Transport;
 use crate::client::tenant::tenants_client;
 #[cfg(feature = "backup")]
 use crate::copy::backup::{self, Archive, CredentialArgs, IdentityArgs, Target};
-use crate::copy::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of, some_of};
+use crate::copy::upstream::tenants::{MANIFEST, Manifest, snapshot_of, some_of};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 use crate::mvcc::snapshot::BUMP_MAX;
@@ -23,7 +23,6 @@ use clap::{ArgGroup, Args};
 use futures_util::{StreamExt, stream};
 use serde::Serialize;
 use std::fs::File;
-use std::io::Read;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use tonic::Status;
@@ -214,15 +213,7 @@ impl Source<'_> {
     async fn manifest(&self) -> Result<Option<Manifest>> {
         match self {
             Self::Snapshot(path) if !path.is_dir() => Ok(None),
-            Self::Snapshot(directory) => {
-                let path = directory.join(MANIFEST);
-                let mut bytes = Vec::new();
-                let read = |file: File| file.take(MANIFEST_BYTES_MAX).read_to_end(&mut bytes);
-                let failed =
-                    |error| UsageError::new(format!("cannot read {}: {error}", path.display()));
-                File::open(&path).and_then(read).map_err(failed)?;
-                Manifest::decode(&bytes).map(Some)
-            }
+            Self::Snapshot(directory) => Manifest::read(directory).map(Some),
             #[cfg(feature = "backup")]
             Self::Archive(archive, _) => archive.manifest().await,
         }
@@ -252,7 +243,7 @@ impl Source<'_> {
     async fn prepare(&self, tenant: Option<&str>, skip_hash_check: bool) -> Result<Prepared> {
         match self {
             Self::Snapshot(path) => {
-                let in_directory = tenant.map(|name| path.join(path_of(name) + ".db"));
+                let in_directory = tenant.map(|name| snapshot_of(path, name));
                 let path = in_directory.unwrap_or(path.to_path_buf());
                 let description = path.display().to_string();
                 let open_task = crate::runtime::task::spawn_blocking(move || {

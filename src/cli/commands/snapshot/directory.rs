@@ -1,6 +1,6 @@
 //! The directory that holds the snapshots of all tenants.
 
-use crate::copy::upstream::tenants::{MANIFEST, Manifest, path_of};
+use crate::copy::upstream::tenants::{MANIFEST, Manifest, path_of, snapshot_of};
 use crate::error::UsageError;
 use crate::files::output::sync_name;
 use anyhow::{Context, Result, ensure};
@@ -72,7 +72,7 @@ impl PartialDirectory {
 
     /// Returns the path of the snapshot of the instance `name`.
     pub(crate) fn file_of(&self, name: &str) -> PathBuf {
-        file_of(&self.path, name)
+        snapshot_of(&self.path, name)
     }
 
     /// Makes the directory available to readers.
@@ -83,11 +83,6 @@ impl PartialDirectory {
             .and_then(|()| sync_name(&self.path))
             .with_context(|| format!("cannot write {}", manifest.display()))
     }
-}
-
-/// Returns the path of the snapshot of the instance `name` in `directory`, which may be a URL.
-pub(super) fn file_of(directory: &Path, name: &str) -> PathBuf {
-    directory.join(path_of(name) + ".db")
 }
 
 fn is_empty_directory(path: &Path) -> bool {

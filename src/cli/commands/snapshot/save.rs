@@ -1,6 +1,6 @@
 //! `kvtool snapshot save`.
 
-use super::directory::{PartialDirectory, file_of};
+use super::directory::PartialDirectory;
 use super::remote::{RemoteArgs, is_url, temporary_file};
 use super::stopped::DataDirectory;
 use super::{create_output, etcd_quota, note_quota};
@@ -11,7 +11,7 @@ use crate::client::endpoint::ClientArgs;
 use crate::client::{Dialer, ServerKind, survey};
 use crate::copy::upstream::scope::Scope;
 use crate::copy::upstream::snapshot::download;
-use crate::copy::upstream::tenants::{MANIFEST, Manifest, list_available};
+use crate::copy::upstream::tenants::{MANIFEST, Manifest, list_available, snapshot_of};
 use crate::error::UsageError;
 use crate::files::input::temp_dir;
 use crate::files::output::PartialFile;
@@ -236,7 +236,7 @@ async fn save_all_tenants(
     };
 
     let save_and_check = async |name: &str| {
-        let saved = save_one(name, &file_of(&args.file, name)).await?;
+        let saved = save_one(name, &snapshot_of(&args.file, name)).await?;
         let outcome = args.check_current(&saved);
         Ok((saved, outcome))
     };

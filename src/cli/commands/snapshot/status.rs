@@ -4,16 +4,18 @@ use super::remote::RemoteArgs;
 use super::{etcd_quota, note_quota};
 use crate::bolt::BoltError;
 use crate::copy::upstream::snapshot::{corrupt, has_odd_end, open};
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::output::OutputArgs;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::local::ETCD_DATABASE;
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 use clap::Args;
 use prost::Message;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::path::PathBuf;
+
+const ETCD_DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
 
 /// Show the hash, revision and size of a snapshot
 #[derive(Debug, Args)]
@@ -49,6 +51,13 @@ struct Status {
 }
 
 pub(super) fn status(args: &StatusArgs) -> Result<()> {
+    ensure!(
+        !args.file.is_dir(),
+        UsageError::new(format!(
+            "{} is a directory: name one snapshot, or verify all its data with `kvtool check`",
+            args.file.display()
+        ))
+    );
     let (database, bytes, file) = open(&args.file, true)?;
     let has_odd_end = has_odd_end(file.metadata()?.len());
     let mut status = Status {
@@ -101,7 +110,9 @@ pub(super) fn status(args: &StatusArgs) -> Result<()> {
         !args.file.ends_with(ETCD_DATABASE) && database.is_bare_snapshot().map_err(Error::from)?;
 
     let printed = args.output.print(&status, |status| {
-        note_quota(status.etcd_quota_bytes);
+        if status.etcd_quota_bytes > ETCD_DEFAULT_QUOTA_BYTES {
+            note_quota(status.etcd_quota_bytes);
+        }
         format!(
             "hash {:08x}, revision {}, {} keys, {} bytes, storage version {}",
             status.hash, status.revision, status.total_keys, status.total_size, status.version,
