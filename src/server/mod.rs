@@ -29,7 +29,7 @@ mod start;
 mod storage;
 pub(crate) mod takeover;
 pub(crate) mod temporary;
-mod tenancy_record;
+pub(crate) mod tenancy_record;
 
 pub use embedded::{EmbeddedError, EmbeddedServer};
 pub(crate) use storage::{open_for_restore, open_store, open_to_inspect};

@@ -12,10 +12,11 @@
 use crate::api::tenant::{KAMAJI, Rule};
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
+use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::background::follow_record;
 use crate::mvcc::tenant::catalog::{self, META_TENANCY as META};
 use crate::mvcc::tenant::replace;
-use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op};
+use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store};
 use bytes::Bytes;
 use futures_util::StreamExt;
 use std::future::pending;
@@ -215,14 +216,18 @@ pub(super) async fn agrees_locally(own: &Instance, wish: &Wish) -> Result<bool> 
     Ok(decide(stored, wish, false) == Decision::Serve)
 }
 
+/// Returns whether the instance with this layout is the own instance of a cluster with tenants.
+pub(crate) async fn has_tenants(store: &Store, layout: &Layout) -> Result<bool> {
+    let key = layout.meta(META);
+    let (_, record) = store.view_and_get(&key, Consistency::Linearizable).await?;
+    let stored = record.as_deref().map(Record::decode).transpose()?;
+    Ok(stored.is_some_and(|record| record.rule != NONE))
+}
+
 /// Gives the restored instance `own` the record that the archive of its tenants has. If the archive
 /// has none, the record says that there are tenants, with an unknown rule.
 #[cfg(feature = "backup")]
-pub(super) async fn restore(
-    store: &crate::store::Store,
-    own: &str,
-    archived: Option<&str>,
-) -> Result<()> {
+pub(super) async fn restore(store: &Store, own: &str, archived: Option<&str>) -> Result<()> {
     let record = match archived {
         Some(text) => Record::decode(text.as_bytes())?,
         None => Record {

@@ -3,12 +3,14 @@
 use super::records::{Head, Query, Sink, Values};
 use crate::copy::upstream::tenants::some_of;
 use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::lookup::check_revision;
 use crate::mvcc::reader::KeyspaceReader;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
 use crate::server::settings::Backend;
 use crate::server::takeover::check_beside;
+use crate::server::tenancy_record::has_tenants;
 use crate::store::Store;
 use crate::store::fdb::Fdb;
 use crate::store::local::ETCD_DATABASE;
@@ -109,8 +111,8 @@ fn with_original_path(error: Error, (copy, original): &(String, String)) -> Erro
 pub(crate) struct Stored {
     pub(crate) name: String,
     pub(crate) reader: KeyspaceReader,
-    /// The names and prefixes of the other instances of a data directory, unless one was chosen.
-    /// Those in FoundationDB usually belong to other clusters.
+    /// The names and prefixes of the other instances of the cluster, unless one was chosen. Those
+    /// in FoundationDB belong to other clusters unless this one has tenants.
     pub(crate) others: Vec<(String, Bytes)>,
     /// A rough size, for progress bars.
     pub(crate) bytes: u64,
@@ -128,7 +130,8 @@ impl Stored {
         let is_chosen = instance.is_some();
         let (instance, prefix) = find_instance(&opened.store, instance).await?;
         let mut others = Vec::new();
-        if !is_chosen && opened.store.is_on_disk() {
+        let layout = Layout::new(prefix.clone());
+        if !is_chosen && (opened.store.is_on_disk() || has_tenants(&opened.store, &layout).await?) {
             others = opened.store.instances().await.map_err(Error::from)?;
             others.retain(|(name, _)| *name != instance);
         }

@@ -230,3 +230,21 @@ async fn snapshots_of_all_tenants_are_a_source() {
     std::fs::remove_file(site.directory.path().join(file)).unwrap();
     assert!(site.operate(&["check", "all"], 5).1.contains("is missing"));
 }
+
+#[tokio::test]
+async fn reading_foundationdb_directly_leaves_out_no_tenant() {
+    let Some(cluster) = Cluster::own("tenants in a store that is read directly") else {
+        return;
+    };
+    let file = format!("--fdb-cluster-file={}", cluster.file().display());
+    let mut site = TenantServer::stopped(vec!["--store=fdb".to_owned(), file.clone()]);
+    site.start_as("default");
+    let mut client = site.client("one").await;
+    client.kv.put(put_request("a", "1")).await.unwrap();
+
+    let (_, error) = site.operate(&["dump", "--store=fdb", &file], 2);
+    assert!(error.contains(&site.name("one")), "{error}");
+    let (output, _) = site.operate(&["check", "--store=fdb", &file, "-ojson"], 0);
+    let checked: Value = serde_json::from_str(&output).unwrap();
+    assert_eq!(checked["checked"]["keys"], 1, "{checked}");
+}

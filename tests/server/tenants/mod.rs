@@ -111,12 +111,16 @@ impl TenantServer {
     }
 
     fn start(&mut self) {
+        self.start_as(&self.name("own"));
+    }
+
+    fn start_as(&mut self, own_instance: &str) {
         let path = self.directory.path();
         let files = self.authority.issue_files(path);
         let flag = |name: &str, path: &Path| format!("--{name}={}", path.display());
         let mut command = support::kvtool();
         command.arg("serve").args(&self.store).args([
-            format!("--instance=own-{}", self.mark),
+            format!("--instance={own_instance}"),
             format!("--instance-from={}", self.rule),
             "--instances-operators=other,operator".to_owned(),
             format!("--instances-write-bytes={DEFAULT_WRITE_BYTES}"),
