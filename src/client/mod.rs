@@ -160,6 +160,15 @@ impl Client {
         matches!(self.standby_status().await, Ok(None))
     }
 
+    /// Waits until the member has caught up, by making a linearizable read. The user may lack
+    /// permission for the key, but the member checks that only afterwards, so a denial counts too.
+    pub(crate) async fn catch_up(&self) -> Result<(), Status> {
+        match header(&mut self.clone(), kine::HEALTH_KEY).await {
+            Err(status) if crate::error::retry::is_transient(&status) => Err(status),
+            _ => Ok(()),
+        }
+    }
+
     /// Wraps `message` in a request limited by `--command-timeout`. Do not use it for streams or
     /// long waits.
     pub fn request<T>(&self, message: T) -> Request<T> {

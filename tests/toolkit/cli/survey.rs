@@ -379,3 +379,32 @@ fn status_passes_after_a_server_on_foundationdb_was_replaced() {
         server.kill();
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_of_an_etcd_that_does_not_catch_up_is_outdated() {
+    let Some(etcd) = crate::support::server::Etcd::find() else {
+        return crate::support::skip("the snapshot of an etcd that lags", "there is no etcd");
+    };
+    let keyspace = super::Keyspace::new(&Program::Etcd(etcd)).await;
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let targets = [
+        keyspace.server.endpoint(),
+        format!("http://{}", silent.local_addr().unwrap()),
+    ];
+    let lagging = Proxy::new(&targets, |methods| {
+        usize::from(methods.last().unwrap() == "Range")
+    });
+
+    let file = path_in(&keyspace.data, "saved.db");
+    let save = [
+        "snapshot",
+        "save",
+        &file,
+        "--own-keyspace",
+        "--endpoints",
+        &lagging.url,
+    ];
+    let (code, _, error) = failed(kvtool(&save));
+    assert!(code == 4 && error.contains("has not caught up"), "{error}");
+    assert_eq!(lagging.count("Snapshot"), 1);
+}

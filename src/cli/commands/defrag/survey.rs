@@ -5,9 +5,8 @@ use crate::cli::commands::{alarm, refusal};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
 use crate::client::survey::{self, Reached, Role, Survey};
-use crate::client::{Client, Dialer, foundationdb, header, is_denied};
+use crate::client::{Dialer, foundationdb, is_denied};
 use crate::error::Error;
-use crate::error::retry::is_transient;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::pb::etcdserverpb::{AuthUserListRequest, LeaseGrantRequest, LeaseRevokeRequest};
 use anyhow::{Context, Result, ensure};
@@ -109,15 +108,6 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     Ok((Cluster { members, alarms }, clients))
 }
 
-/// Waits until a member has caught up, by making a linearizable read. The user may lack permission
-/// for the key, but the member checks that only after it has caught up, so a denial counts too.
-async fn catch_up(client: &Client) -> Result<()> {
-    match header(&mut client.clone(), "health".into()).await {
-        Err(error) if is_transient(&error) => Err(error.into()),
-        _ => Ok(()),
-    }
-}
-
 async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     let server = member.reached.clone()?;
     let Reached {
@@ -128,7 +118,7 @@ async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     } = &server;
     ensure!(status.leader != 0, Error::NoLeader);
     if !status.is_learner {
-        catch_up(client).await?;
+        client.catch_up().await?;
     }
 
     let mut quota = status.db_size_quota;

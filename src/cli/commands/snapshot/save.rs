@@ -26,6 +26,8 @@ use std::fs::File;
 use std::io::Seek;
 use std::path::{Path, PathBuf};
 
+const BEHIND: &str = "the member has not caught up with its cluster within --command-timeout";
+
 /// Save a snapshot of a server or of its data directory
 ///
 /// The output is a directory if the source has tenants or is the master of a sharded service. If a
@@ -257,12 +259,14 @@ async fn save_from_server(args: &SaveArgs, output: &Path, dialer: &Dialer) -> Re
     let shown = output.display();
     let write = async |file: File| {
         let client = dialer.connect().await?;
+        // kvtool catches up or warns by itself, whereas etcd sends whatever it has.
+        let is_behind = client.lacks_kvtool_services().await && client.catch_up().await.is_err();
         let saved = download(&client, file.try_clone()?, crate::store::disk::check_fit).await;
         let server_warning = saved.with_context(|| format!("{shown} was not saved"))?;
 
         // The snapshot is complete, so it is kept even if the server no longer responds.
         let Ok(server) = survey::Reached::over(client).await else {
-            return Ok(server_warning);
+            return Ok(server_warning.or_else(|| is_behind.then(|| warn_because(BEHIND))));
         };
 
         // This command often runs as a scheduled job, which should print no routine notes. So the
@@ -275,7 +279,7 @@ async fn save_from_server(args: &SaveArgs, output: &Path, dialer: &Dialer) -> Re
             note_quota(etcd_quota(bytes));
         }
 
-        Ok(warn_if_outdated(dialer, &server, server_warning).await)
+        Ok(warn_if_outdated(dialer, &server, server_warning, is_behind).await)
     };
     save_with(args.remote, output, write).await
 }
@@ -287,10 +291,12 @@ async fn save_from_server(args: &SaveArgs, output: &Path, dialer: &Dialer) -> Re
 /// 1. A warning that names a member with newer data.
 /// 2. The warning that the server has sent with the snapshot, which is not printed again.
 /// 3. A reason from the server's status.
+/// 4. That the server `is_behind`, which means that it has not caught up before the download.
 async fn warn_if_outdated(
     dialer: &Dialer,
     server: &survey::Reached,
     server_warning: Option<String>,
+    is_behind: bool,
 ) -> Option<String> {
     if let Some(newer) = Box::pin(survey::newer_than(dialer, server)).await {
         let warning = format!(
@@ -307,10 +313,14 @@ async fn warn_if_outdated(
         return server_warning;
     }
 
-    let reason = why_outdated(server).await?;
+    let reason = why_outdated(server).await.or(is_behind.then_some(BEHIND));
+    reason.map(warn_because)
+}
+
+fn warn_because(reason: &str) -> String {
     let warning = format!("the snapshot may lack the latest writes, because {reason}");
     progress::warn(&warning);
-    Some(warning)
+    warning
 }
 
 /// Returns why the data of a server that has sent no warning may be old.
