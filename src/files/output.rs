@@ -5,12 +5,19 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 use tempfile::NamedTempFile;
+
+const PARTIAL_PREFIX: &str = ".kvtool-partial-";
+/// How long the partial file of another name must be unchanged to count as abandoned. Its lock alone
+/// is no proof, because a writer on another machine may have a lock that is not visible here.
+const ABANDONED_AFTER: Duration = Duration::from_hours(1);
 
 /// A file that has a temporary name until it is complete. It is deleted if it is dropped earlier.
 ///
 /// A process that is killed cannot delete its file. So the temporary name is derived from the final
 /// one, and the next attempt deletes what it finds. A lock shows which files are still being written.
+/// Names with a date never come again, so an attempt also deletes the old files of other names.
 pub(crate) struct PartialFile {
     file: NamedTempFile,
     path: PathBuf,
@@ -22,7 +29,7 @@ impl PartialFile {
         let directory = directory_of(path);
         // The name itself may be too long for any addition.
         let name = path.file_name().unwrap_or_default();
-        let prefix = format!(".kvtool-partial-{:08x}-", crc32c::crc32c(name.as_bytes()));
+        let prefix = format!("{PARTIAL_PREFIX}{:08x}-", crc32c::crc32c(name.as_bytes()));
         remove_abandoned(directory, &prefix);
 
         let file = NamedTempFile::with_prefix_in(prefix, directory)?;
@@ -114,13 +121,18 @@ pub(crate) fn check_writable(directory: &Path) -> io::Result<()> {
     tempfile::tempfile_in(directory).map(drop)
 }
 
-/// Deletes the files whose names start with `prefix` and that nobody has locked. Errors are ignored,
-/// because such files only take up space.
+/// Deletes the partial files that nobody has locked, if they are old or their names start with
+/// `prefix`. Errors are ignored, because such files only take up space.
 fn remove_abandoned(directory: &Path, prefix: &str) {
     for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
-        let is_partial = entry.file_name().as_bytes().starts_with(prefix.as_bytes())
-            && entry.file_type().is_ok_and(|kind| kind.is_file());
-        if is_partial && File::open(entry.path()).is_ok_and(|file| file.try_lock_shared().is_ok()) {
+        let starts_with = |start: &str| entry.file_name().as_bytes().starts_with(start.as_bytes());
+        let age = || entry.metadata().ok()?.modified().ok()?.elapsed().ok();
+        let is_left =
+            starts_with(prefix) || (starts_with(PARTIAL_PREFIX) && age() > Some(ABANDONED_AFTER));
+        if is_left
+            && entry.file_type().is_ok_and(|kind| kind.is_file())
+            && File::open(entry.path()).is_ok_and(|file| file.try_lock_shared().is_ok())
+        {
             let _ = fs::remove_file(entry.path());
         }
     }

@@ -100,3 +100,26 @@ async fn a_snapshot_may_come_from_a_pipe() {
     let (code, _, error) = keyspace.fail(&["load", &path]);
     assert!(code == 2 && error.contains("it is a snapshot"), "{error}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn saving_removes_the_old_partial_files_of_other_names() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let directory = tempfile::tempdir().unwrap();
+    let names = [
+        (".kvtool-partial-0-old", 2),
+        (".kvtool-partial-0-new", 0),
+        ("other", 2),
+    ];
+    let paths = names.map(|(name, hours)| {
+        let path = directory.path().join(name);
+        let modified = std::time::SystemTime::now() - std::time::Duration::from_hours(hours);
+        std::fs::File::create(&path)
+            .unwrap()
+            .set_modified(modified)
+            .unwrap();
+        path
+    });
+
+    keyspace.run(&["snapshot", "save", &path_in(&directory, "today.db")]);
+    assert_eq!(paths.map(|path| path.exists()), [false, true, true]);
+}
