@@ -45,6 +45,11 @@ impl Service {
         })
     }
 
+    /// Returns whether the master has keys that do not belong to the service.
+    pub(crate) async fn master_has_foreign_keys(&self) -> Result<bool, Error> {
+        Ok(self.router.master().has_foreign_keys().await?)
+    }
+
     /// Fails if the master is a copy, through which a command must not change the live groups.
     pub(crate) async fn fail_if_master_is_copy(&self) -> Result<(), Error> {
         Ok(self.router.fail_if_master_is_copy().await?)

@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
 use crate::shard::clusters::Service;
-use crate::shard::snapshot::{Contents, DirectoryWriter, Piece, Pinned, SavedKeys};
+use crate::shard::snapshot::{DirectoryWriter, Piece, Pinned, SavedKeys};
 use anyhow::{Context, Result};
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -20,12 +20,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+/// The snapshot of a master with keys of its own, in the directory of its service's snapshot.
+pub(crate) const MASTER_SNAPSHOT: &str = "master.db";
 /// How long a partition may stay unserved before the read fails. A move pauses it far more briefly.
 const CHANGE_PATIENCE: Duration = Duration::from_secs(10);
 
 /// An open sharded service.
 pub(crate) struct Groups {
-    service: Service,
+    pub(crate) service: Service,
     pinned: Pinned,
     /// The dialers of the groups that have been read. Each logs in once for all partitions.
     dialers: Mutex<HashMap<String, Arc<Dialer>>>,
@@ -77,8 +79,8 @@ impl Groups {
         Ok(())
     }
 
-    /// Saves all partitions in a new or empty directory.
-    pub(crate) async fn save(&self, path: &Path) -> Result<Contents> {
+    /// Saves all partitions in a new or empty directory, which the caller then finishes.
+    pub(crate) async fn save(&self, path: &Path) -> Result<DirectoryWriter> {
         let router = &self.service.router;
         router.check_no_restore().await.map_err(Error::from)?;
         let pieces = self.pinned.pieces(b"", None).map_err(Error::from)?;
@@ -94,7 +96,7 @@ impl Groups {
         }
         bar.finish_and_clear();
 
-        Ok(directory.finish().map_err(Error::from)?)
+        Ok(directory)
     }
 
     async fn save_partition(&self, piece: &Piece, directory: &mut DirectoryWriter) -> Result<()> {

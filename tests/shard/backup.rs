@@ -543,6 +543,26 @@ async fn snapshot_has_the_whole_service_unless_a_part_is_asked_for() {
 }
 
 #[tokio::test]
+async fn snapshot_at_a_master_has_its_own_keys_too() {
+    let service = Service::with_fruit().await;
+    let mut master = Client::connect(&service.plane.0).await.unwrap();
+    let put = support::keyspace::put_request("/app/key", "precious");
+    master.kv.put(put).await.unwrap();
+
+    let files = tempfile::tempdir().unwrap();
+    let all = path_in(&files, "all");
+    let saved = report(&service.run(&["snapshot", "save", &all, "-ojson"]));
+    assert_eq!(saved["keys"], 3);
+    let file = saved["master"]["file"].as_str().unwrap();
+    let dumped = report(&kvtool(&["dump", "/app/key", "--snapshot", file]));
+    assert_eq!(dumped["value"], "precious");
+
+    report(&kvtool(&["check", &all, "-ojson"]));
+    std::fs::write(file, "").unwrap();
+    assert_fails(&kvtool(&["check", &all]), 5, "failed the check");
+}
+
+#[tokio::test]
 async fn snapshot_of_a_service_in_an_object_store_has_all_its_files() {
     let Some(store) = support::s3::S3::start("a service in S3") else {
         return;

@@ -26,6 +26,7 @@ use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress};
 use crate::shard::clusters::Service;
 use crate::shard::snapshot::SavedKeys;
+use crate::source::service::MASTER_SNAPSHOT;
 use crate::source::store::Stored;
 use crate::source::{HashCheck, Location, OperandArgs, Source};
 use crate::store::{Store, StoreError};
@@ -262,6 +263,16 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
             let saved = saved.clone();
             let task = move || check_partitions(&saved);
             report.findings = crate::runtime::task::spawn_blocking(task).await?;
+
+            if let Location::ServiceSnapshot(directory) = location
+                && let file = directory.join(MASTER_SNAPSHOT)
+                && file.exists()
+            {
+                let (master, _) = Box::pin(run_one(&Location::Snapshot(file), args)).await?;
+                report
+                    .findings
+                    .add_those_of(MASTER_SNAPSHOT, master.findings);
+            }
         }
         Source::Groups(_) => bail!(UsageError::new("check each group by itself")),
         Source::Dump(_) => bail!(UsageError::new("a dump has no checksums to verify")),

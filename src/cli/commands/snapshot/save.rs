@@ -12,13 +12,14 @@ use crate::client::{Dialer, ServerKind, survey};
 use crate::copy::upstream::scope::Scope;
 use crate::copy::upstream::snapshot::download;
 use crate::copy::upstream::tenants::{MANIFEST, Manifest, list_available, snapshot_of};
-use crate::error::UsageError;
+use crate::error::{Error, UsageError};
 use crate::files::input::temp_dir;
 use crate::files::output::PartialFile;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
+use crate::shard::snapshot::Contents;
 use crate::source::EndpointsFlag;
-use crate::source::service::Groups;
+use crate::source::service::{Groups, MASTER_SNAPSHOT};
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use serde::Serialize;
@@ -45,7 +46,8 @@ JSON and YAML fields:
   file, total_size (bytes), etcd_quota_bytes (the least --quota-backend-bytes to give an etcd
   that is restored from it), warning (only if the snapshot may lack the latest writes)
   For all tenants: tenants (each with name, error and the fields above)
-  For a sharded service: directory, keys, partitions (each with partition, group, revision, keys)")]
+  For a sharded service: directory, keys, partitions (each with partition, group, revision, keys),
+  master (null, or the fields above if the master has keys of its own, which master.db then holds)")]
 pub(super) struct SaveArgs {
     /// Output file or URL of an object, created only when the snapshot is complete
     ///
@@ -92,6 +94,21 @@ struct Saved {
     warning: Option<String>,
 }
 
+#[derive(Serialize)]
+struct SavedService {
+    #[serde(flatten)]
+    contents: Contents,
+    master: Option<Saved>,
+}
+
+fn draw_service(SavedService { contents, master }: &SavedService) -> String {
+    let text = format!("saved {} with {}", contents.directory, describe(contents));
+    match master {
+        Some(master) => format!("{text}, and the master's own keys in {}", master.file),
+        None => text,
+    }
+}
+
 fn draw_saved(saved: &Saved) -> String {
     format!("saved {}", saved.file)
 }
@@ -135,7 +152,7 @@ pub(super) async fn save(args: &SaveArgs) -> Result<()> {
     };
 
     match scope.refuse_group()? {
-        Scope::Service => Box::pin(save_service(args)).await,
+        Scope::Service => Box::pin(save_service(args, &dialer)).await,
         Scope::Tenants => {
             let manifest = list_available(&dialer.connect().await?).await?;
             let save_one = async |name: &str, file: &Path| {
@@ -149,22 +166,43 @@ pub(super) async fn save(args: &SaveArgs) -> Result<()> {
     }
 }
 
-async fn save_service(args: &SaveArgs) -> Result<()> {
+async fn save_service(args: &SaveArgs, master: &Dialer) -> Result<()> {
     let saved = if is_url(&args.file) {
         args.remote.require_empty(&args.file).await?;
         let staging =
             tempfile::tempdir_in(temp_dir()).context("cannot create a temporary directory")?;
         let directory = staging.path().join("snapshot");
-        let mut saved = Groups::open(&args.client).await?.save(&directory).await?;
+        let mut saved = save_service_in(args, &directory, master).await?;
         args.remote.upload_directory(&directory, &args.file).await?;
-        saved.directory = args.file.display().to_string();
+
+        saved.contents.directory = args.file.display().to_string();
+        if let Some(master) = &mut saved.master {
+            master.file = args.file.join(MASTER_SNAPSHOT).display().to_string();
+        }
         saved
     } else {
-        Groups::open(&args.client).await?.save(&args.file).await?
+        save_service_in(args, &args.file, master).await?
     };
 
-    args.output.print(&saved, |saved| {
-        format!("saved {} with {}", saved.directory, describe(saved))
+    let printed = args.output.print(&saved, draw_service);
+    let is_current = saved
+        .master
+        .map_or(Ok(()), |master| args.check_current(&master));
+    is_current.and(printed)
+}
+
+async fn save_service_in(args: &SaveArgs, path: &Path, master: &Dialer) -> Result<SavedService> {
+    let groups = Groups::open(&args.client).await?;
+    let directory = groups.save(path).await?;
+
+    let mut saved_master = None;
+    if groups.service.master_has_foreign_keys().await? {
+        let file = path.join(MASTER_SNAPSHOT);
+        saved_master = Some(Box::pin(save_from_server(args, &file, master)).await?);
+    }
+    Ok(SavedService {
+        contents: directory.finish().map_err(Error::from)?,
+        master: saved_master,
     })
 }
 
