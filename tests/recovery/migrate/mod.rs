@@ -205,7 +205,10 @@ async fn refused_target_keeps_its_format() {
     );
 
     let target = ["--data-dir", text(&used)];
-    serve(&[&target[..], &["--store=local"]].concat()).terminate();
+    let mut server = serve(&[&target[..], &["--store=local"]].concat());
+    let mut client = Client::connect(&server.endpoint()).await.expect("a server");
+    client.kv.put(put_request("a", "1")).await.expect("a put");
+    server.terminate();
     // 0.8.0 with `--store local` refuses a later format than this.
     let old_format = "kvtool data format 1\n";
     std::fs::write(used.join("FORMAT"), old_format).expect("a format");

@@ -498,12 +498,10 @@ async fn operator_finds_and_frees_the_history_with_which_a_tenant_fills_the_serv
 
     let (found, _) = site.operate(&["doctor", "--interval=100ms"], 1);
     assert!(
-        found.contains("quota:") && !found.contains("kvtool compact"),
+        found.contains("quota:") && !found.contains("--own-keyspace"),
         "{found}"
     );
 
-    // This measures the tenant's size, so that the next measurement is not due yet.
-    site.operate(&["status", "--tenant", &name], 0);
     site.operate(
         &["compact", "--keep-last=0", "--defrag", "--tenant", &name],
         0,

@@ -198,6 +198,8 @@ async fn queries_rarely_trigger_measurement() {
             deleted: -1,
         });
         assert_eq!(size.get(&store, &layout, 0).await, Ok(expected));
+        size.allow_measurement();
+        assert_eq!(size.get(&store, &layout, 0).await, Ok(0));
     }
 }
 
