@@ -134,7 +134,7 @@ pub(super) struct Room {
 
 impl Room {
     pub(super) fn of(space: &Space) -> Self {
-        let below = |percent| (space.quota / 100 * percent).saturating_sub(space.used);
+        let below = |percent: u64| (space.quota / 100 * percent).saturating_sub(space.used);
         Self {
             bytes: below(FILL_PERCENT_MAX),
             tight_bytes: below(TIGHT_FILL_PERCENT_MAX),
