@@ -151,15 +151,22 @@ async fn read(
     revision: Option<i64>,
     count: usize,
 ) -> Result<Versions> {
-    // A large etcd would have to send its whole database for its history, and kine has none.
-    if let Source::Server(server) = source
-        && (source.known_kind().await? == Some(ServerKind::Kine)
-            || source.is_history_costly().await?)
-    {
-        return match last_version::find(source, key, revision, |_| true).await? {
-            Some(last) => follow_back(source, server.connect().await?, last, count).await,
-            None => Ok(Versions::default()),
-        };
+    if let Source::Server(server) = source {
+        // A large etcd would have to send its whole database for its history, and kine has none.
+        let is_kine = source.known_kind().await? == Some(ServerKind::Kine);
+        if is_kine || source.is_history_costly().await? {
+            return match last_version::find(source, key, revision, |_| true).await? {
+                Some(last) => follow_back(source, server.connect().await?, last, count).await,
+                None => Ok(Versions::default()),
+            };
+        }
+
+        // A key with enough versions since its creation needs no other part of the history.
+        let (found, at) = source.get(key, revision).await?;
+        if let Some(kv) = found.filter(|kv| kv.version >= count as i64) {
+            let last = Version::new(kv, at, at);
+            return follow_back(source, server.connect().await?, last, count).await;
+        }
     }
 
     let _spinner = progress::status().with_message("reading the history");
@@ -189,7 +196,7 @@ async fn follow_back(
 ) -> Result<Versions> {
     let mut versions = Versions::default();
     let mut found = last;
-    while versions.all.len() < count {
+    loop {
         let Version {
             mut kv,
             revision,
@@ -207,6 +214,9 @@ async fn follow_back(
         // kine reports no versions.
         kv.version = kv.version.max(1);
         versions.all.push_front(kv);
+        if versions.all.len() >= count {
+            break;
+        }
 
         // Revision 0 would be the latest, but no key is written before revision 2.
         let request = client.request(RangeRequest {

@@ -18,12 +18,12 @@ use anyhow::{Result, bail};
 use bytes::Bytes;
 use std::ops::RangeInclusive;
 
-/// The number of revisions of a server that are searched.
+/// The number of revisions of etcd or kine that are searched.
 const SEARCHED_MAX: i64 = 2_000_000;
 /// The number of revisions that one request searches.
 const BATCH_MAX: i64 = 128;
 /// The number of batches in a short search.
-const SHORT_SEARCH_BATCHES: i64 = 100;
+const SHORT_SEARCH_BATCHES: i64 = 64;
 
 /// A version of an object.
 pub(super) struct Version {
@@ -59,7 +59,7 @@ pub(super) async fn find(
     source: &Source,
     key: &Bytes,
     revision: Option<i64>,
-    is_intact: impl FnMut(&KeyValue) -> bool,
+    mut is_intact: impl FnMut(&KeyValue) -> bool,
 ) -> Result<Option<Version>> {
     match source {
         Source::Server(server) => {
@@ -68,11 +68,23 @@ pub(super) async fn find(
                 Some(revision) => revision,
                 None => header(&mut client, key.clone()).await?.revision,
             };
-            let revisions = (revision - SEARCHED_MAX)..=revision;
+            // A recent version is found sooner by reads. But kvtool can be watched without harm,
+            // which is much faster for an old one.
+            let is_kvtool = matches!(client.standby_status().await, Ok(Some(_)));
             let batch = batch_size(source).await?;
-            match search_backwards(client, key, revisions, batch, is_intact).await? {
+            let searched = if is_kvtool {
+                SHORT_SEARCH_BATCHES * batch
+            } else {
+                SEARCHED_MAX
+            };
+
+            let revisions = (revision - searched)..=revision;
+            match search_backwards(client, key, revisions, batch, &mut is_intact).await? {
                 Search::Found(version) => Ok(Some(version)),
                 Search::Absent => Ok(None),
+                Search::Unfinished { .. } if is_kvtool => {
+                    search_history(source, key, Some(revision), is_intact).await
+                }
                 Search::Unfinished { next_revision } => bail!(refusal(&format!(
                     "the object is in none of {SEARCHED_MAX} revisions: check its name, or search \
                      on with --rev {next_revision}"
@@ -108,7 +120,7 @@ async fn batch_size(source: &Source) -> Result<i64> {
     Ok(if is_kine { 1 } else { BATCH_MAX })
 }
 
-/// Reads all versions of the key in a stored source, oldest first.
+/// Reads all versions of the key, oldest first.
 async fn search_history(
     source: &Source,
     key: &Bytes,

@@ -2,6 +2,7 @@
 
 use super::undelete::cluster;
 use super::{Keyspace, kvtool, path_in, programs, succeeded};
+use crate::support::client::get;
 use crate::support::server::{Etcd, Program};
 use serde_json::{Value, json};
 use std::fs;
@@ -11,6 +12,23 @@ fn value(keyspace: &Keyspace, key: &str) -> String {
         .run(&["get", key, "--print-value-only"])
         .trim()
         .to_owned()
+}
+
+/// Writes more revisions than a short search covers.
+fn outlast_short_search(keyspace: &Keyspace) {
+    let others = Value::from_iter((0..8500).map(|number| (format!("/b/{number}"), "")));
+    let input = path_in(&keyspace.data, "others");
+    fs::write(&input, others.to_string()).unwrap();
+    keyspace.run(&["load", &input, "--batch-size=1"]);
+}
+
+/// Returns how many watch streams a server has had.
+async fn watches(keyspace: &Keyspace) -> u64 {
+    let metrics = get(keyspace.server.port(), "/metrics").await;
+    let counter = metrics
+        .lines()
+        .find(|line| line.starts_with("grpc_server_started_total{") && line.contains("\"Watch\""));
+    counter.map_or(0, |line| line.rsplit(' ').next().unwrap().parse().unwrap())
 }
 
 /// Returns the revision and the kind of each change.
@@ -215,10 +233,7 @@ async fn the_history_on_a_large_etcd_goes_past_a_deletion_or_says_where_it_ends(
     assert_eq!(changes(&keyspace, &["--limit=1"]), "9 created");
 
     keyspace.delete("/a").await;
-    let others = Value::from_iter((0..13_000).map(|number| (format!("/b/{number}"), "")));
-    let input = path_in(&keyspace.data, "others");
-    fs::write(&input, others.to_string()).unwrap();
-    keyspace.run(&["load", &input, "--batch-size=1"]);
+    outlast_short_search(&keyspace);
     keyspace.put("/a", "third").await;
 
     let history = keyspace.json(&["history", "/a", "-o=json"]);
@@ -228,4 +243,22 @@ async fn the_history_on_a_large_etcd_goes_past_a_deletion_or_says_where_it_ends(
         changes(&keyspace, &[&rest]),
         "2 created, 3 deleted, 9 created, 10 deleted"
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn kvtool_is_watched_only_for_versions_that_are_far_back() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    for value in ["1", "2", "3"] {
+        keyspace.put("/a", value).await;
+    }
+    assert_eq!(changes(&keyspace, &["--limit=2"]), "3 changed, 4 changed");
+    keyspace.delete("/a").await;
+    keyspace.run(&["undelete", "/a", "--dry-run"]);
+    assert_eq!(watches(&keyspace).await, 0);
+
+    outlast_short_search(&keyspace);
+    let report = keyspace.json(&["undelete", "/a", "-o=json"]);
+    assert_eq!(report["revision"], 4);
+    assert_eq!(value(&keyspace, "/a"), "3");
+    assert_eq!(watches(&keyspace).await, 1);
 }
