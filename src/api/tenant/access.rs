@@ -1,7 +1,7 @@
 //! What a client certificate gives access to.
 
 use crate::mvcc::tenant::owner::CaKey;
-use crate::net::tls::CertificateNames;
+use crate::net::tls::{CertificateNames, Issuer};
 use std::str::FromStr;
 
 /// The rules for operators' certificates and for new instances.
@@ -35,8 +35,27 @@ impl Default for Access {
 pub(crate) struct Rotations(Vec<Vec<CaKey>>);
 
 impl Rotations {
-    /// Returns whether two lists of keys have a CA in common.
-    pub(super) fn share_a_ca(&self, some: &[CaKey], others: &[CaKey]) -> bool {
+    /// Returns the owner that a client from `issuer` gives to a tenant that has none.
+    pub(super) fn owner_for(&self, issuer: &Issuer) -> Vec<CaKey> {
+        let is_of_operators = self.share_a_ca(&issuer.first_trusted, &issuer.keys);
+        let mark = is_of_operators.then_some(CaKey::OF_OPERATORS);
+        mark.into_iter().chain(issuer.keys.clone()).collect()
+    }
+
+    /// Returns whether a client from `issuer` may use a name that belongs to `owner`.
+    ///
+    /// If the operators' CA has been replaced, its tenants follow the operators to the new one. That
+    /// CA gains nothing by this, because it can issue an operator's certificate.
+    pub(super) fn admits(&self, owner: &[CaKey], issuer: &Issuer) -> bool {
+        let follows_operators =
+            owner.contains(&CaKey::OF_OPERATORS) && !self.share_a_ca(owner, &issuer.trusted);
+        if follows_operators {
+            return self.share_a_ca(&issuer.first_trusted, &issuer.keys);
+        }
+        self.share_a_ca(owner, &issuer.keys)
+    }
+
+    fn share_a_ca(&self, some: &[CaKey], others: &[CaKey]) -> bool {
         let is_among_others =
             |&one: &CaKey| others.iter().any(|&other| self.are_one_ca(one, other));
         some.iter().any(is_among_others)

@@ -16,6 +16,7 @@ use crate::mvcc::tenant::owner::CaKey;
 use crate::mvcc::tenant::replace;
 use crate::mvcc::{Instance, Options, TenantLimits};
 use crate::net::origin::{HeldInstance, Origin};
+use crate::net::tls::Issuer;
 use crate::peer::forward::ForwardReceiver;
 use crate::store::Store;
 use futures_util::FutureExt;
@@ -93,14 +94,14 @@ impl CertificateTenancy {
         Some((name, is_operator))
     }
 
-    /// Fails unless a client's `issuer` has one of the CAs of `owner`, which `name` belongs to.
-    fn check_issuer(&self, name: &str, owner: &[CaKey], issuer: &[CaKey]) -> Result<()> {
-        if self.access.rotations.share_a_ca(owner, issuer) {
+    /// Fails unless a client from `issuer` may use `name`, which belongs to `owner`.
+    fn check_issuer(&self, name: &str, owner: &[CaKey], issuer: &Issuer) -> Result<()> {
+        if self.access.rotations.admits(owner, issuer) {
             return Ok(());
         }
 
         // The advice names the topmost CAs, so that it covers their other issuing CAs too.
-        if let (Some(owner), Some(issuer)) = (owner.last(), issuer.last())
+        if let (Some(owner), Some(issuer)) = (owner.last(), issuer.keys.last())
             && self.pool.may_warn()
         {
             tracing::warn!(
@@ -132,7 +133,7 @@ impl Tenancy for CertificateTenancy {
             let (name, is_operator) = self.identify(origin).ok_or(Error::NoInstance)?;
             let issuer = &origin.shown.as_ref().ok_or(Error::NoInstance)?.issuer;
             if is_operator {
-                self.check_issuer(name, &issuer.first_trusted, &issuer.keys)?;
+                self.check_issuer(name, &issuer.first_trusted, issuer)?;
             }
 
             let own = &self.pool.operators;
@@ -171,8 +172,9 @@ impl Tenancy for CertificateTenancy {
             };
 
             if !is_operator {
-                let owner = self.pool.owner_of(&instance, &issuer.keys).await?;
-                self.check_issuer(name, &owner, &issuer.keys)?;
+                let claimant = self.access.rotations.owner_for(issuer);
+                let owner = self.pool.owner_of(&instance, &claimant).await?;
+                self.check_issuer(name, &owner, issuer)?;
             }
 
             // The grant is recorded only after the open. A revocation in between would otherwise

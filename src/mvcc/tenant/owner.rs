@@ -17,6 +17,11 @@ const HASH_BYTES: usize = 32;
 #[serde(into = "String", try_from = "String")]
 pub(crate) struct CaKey(pub(crate) [u8; HASH_BYTES]);
 
+impl CaKey {
+    /// Precedes the keys of an owner that was the operators' CA too. No real key has this hash.
+    pub(crate) const OF_OPERATORS: Self = Self([0; HASH_BYTES]);
+}
+
 impl fmt::Display for CaKey {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&hex::encode(self.0))
@@ -57,7 +62,7 @@ pub(crate) fn encode(owner: &[CaKey]) -> Bytes {
 /// admits no other client instead of leaving the tenant without an owner.
 pub(crate) fn decode(record: &[u8]) -> Vec<CaKey> {
     let key_of = |bytes: &[u8]| {
-        let mut key = CaKey::default();
+        let mut key = CaKey([u8::MAX; HASH_BYTES]);
         key.0[..bytes.len()].copy_from_slice(bytes);
         key
     };

@@ -48,11 +48,12 @@ impl CertificateNames {
     /// Returns the names of a client that the only trusted CA has issued.
     #[cfg(test)]
     pub(crate) fn issued_to(common_name: &str) -> Self {
-        let keys = vec![Default::default()];
+        let keys = vec![crate::mvcc::tenant::owner::CaKey([1; 32])];
         Self {
             common_names: vec![common_name.to_owned()],
             issuer: Issuer {
                 first_trusted: keys.clone(),
+                trusted: keys.clone().into(),
                 keys,
             },
             ..Self::default()

@@ -13,6 +13,7 @@ use super::{Ciphers, pem_file};
 use crate::mvcc::tenant::owner::CaKey;
 use aws_lc_rs::digest::{SHA256, digest};
 use std::path::Path;
+use std::sync::Arc;
 use tokio_rustls::rustls::pki_types::UnixTime;
 
 pub(super) fn key_of(certificate: &Certificate<'_>) -> CaKey {
@@ -29,6 +30,8 @@ pub(crate) struct Issuer {
     pub(crate) keys: Vec<CaKey>,
     /// The first of the trusted CAs at that time, and those above it.
     pub(crate) first_trusted: Vec<CaKey>,
+    /// All CAs that were trusted at that time.
+    pub(crate) trusted: Arc<[CaKey]>,
 }
 
 /// Returns whether the CA file `trusted` has one of the CAs in the file `other`, or one above them.

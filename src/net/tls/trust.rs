@@ -6,6 +6,7 @@ use super::errors::refusal;
 use super::issuer::Issuer;
 use super::revocation;
 use super::x509::{Certificate, Role};
+use crate::mvcc::tenant::owner::CaKey;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tokio_rustls::rustls::client::danger::{
@@ -104,6 +105,8 @@ pub(super) struct Verifier {
     roots: Roots,
     /// The subjects of `roots`, which help a client to choose its certificate.
     subjects: Vec<DistinguishedName>,
+    /// The keys of `roots`, which all connections share.
+    keys: Arc<[CaKey]>,
     allowlist: Allowlist,
     /// The file of revoked client certificates. As in etcd, it is read for every handshake.
     revoked: Option<PathBuf>,
@@ -122,6 +125,7 @@ impl Verifier {
                 .subjects()
                 .map(|subject| subject.to_vec().into())
                 .collect(),
+            keys: roots.keys().collect(),
             roots,
             allowlist,
             revoked,
@@ -170,6 +174,7 @@ impl Verifier {
         Some(Issuer {
             keys: self.roots.with_cas_above(keys, now, algorithms),
             first_trusted: self.roots.with_cas_above(vec![first], now, algorithms),
+            trusted: self.keys.clone(),
         })
     }
 

@@ -65,6 +65,29 @@ async fn issuing_cas_count_as_one_with_their_trusted_root() {
     assert_eq!(read(&site, "operator", &new).await, DENIED);
 }
 
+#[tokio::test]
+async fn only_tenants_of_the_operators_ca_follow_its_replacement() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let old = &site.authority;
+    let new = CertificateAuthority::new();
+    let team = CertificateAuthority::new();
+    trust(&site, &[old, &team]);
+    write(&site, "one", old).await;
+    write(&site, "team", &team).await;
+
+    // While the old CA is trusted, the new one may as well be another team's.
+    trust(&site, &[&new, old]);
+    assert_eq!(read(&site, "one", &new).await, DENIED);
+    assert_eq!(read(&site, "one", old).await, Ok(true));
+
+    trust(&site, &[&new, &team]);
+    assert_eq!(read(&site, "one", &new).await, Ok(true));
+    assert_eq!(read(&site, "one", &team).await, DENIED);
+
+    trust(&site, &[&new]);
+    assert_eq!(read(&site, "team", &new).await, DENIED);
+}
+
 #[cfg(feature = "backup")]
 #[tokio::test]
 async fn tenant_keeps_its_ca_in_another_cluster() {

@@ -134,7 +134,6 @@ async fn lost_cluster_is_rebuilt_with_its_tenants_and_their_limits() {
         for flag in ["--backup", "--snapshot", "--restore-from", "migrate"] {
             let mut new = TenantServer::stopped(vec!["--store=raft".to_owned()]);
             new.mark = old.mark;
-            new.authority = old.authority.clone();
             if flag == "migrate" {
                 std::fs::rename(path("migrated"), new.directory.path().join("data")).unwrap();
                 new.start();
@@ -191,7 +190,6 @@ async fn lost_cluster_is_rebuilt_with_its_tenants_and_their_limits() {
             format!("--restore-from={}", path("archive").display()),
         ]);
         new.mark = old.mark;
-        new.authority = old.authority.clone();
         new.start();
         assert!(new.server.as_ref().unwrap().wait_for_log("ready to serve"));
         let refused = new.client("one").await.kv.range(everything()).await;
@@ -480,7 +478,6 @@ async fn idle_moment_outlasts_a_deletion_a_restore_and_a_damaged_neighbor() {
         format!("--restore-at={moment}"),
     ]);
     new.mark = site.mark;
-    new.authority = site.authority.clone();
     new.start();
     assert!(new.server.as_ref().unwrap().wait_for_log("ready to serve"));
     for tenant in ["deleted", "replaced"] {

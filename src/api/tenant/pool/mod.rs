@@ -151,11 +151,11 @@ impl Pool {
         Some(Ok((entry.instance.clone(), entry.held.clone())))
     }
 
-    /// Returns the CAs that an open instance belongs to. If it has none yet, it gets `issuer`.
+    /// Returns the CAs that an open instance belongs to. If it has none yet, it gets `claimant`.
     pub(super) async fn owner_of(
         &self,
         instance: &Instance,
-        issuer: &[CaKey],
+        claimant: &[CaKey],
     ) -> Result<Vec<CaKey>> {
         let is_same = |entry: &&mut Open| entry.instance.open_id() == instance.open_id();
         let name = instance.name();
@@ -165,7 +165,7 @@ impl Pool {
             return Ok(entry.owner.clone());
         }
 
-        let owner = owner::claim(&self.store, instance.layout(), issuer).await?;
+        let owner = owner::claim(&self.store, instance.layout(), claimant).await?;
         if let Some(entry) = self.open.lock().get_mut(name).filter(is_same) {
             entry.owner.clone_from(&owner);
         }

@@ -118,7 +118,6 @@ async fn tenant_that_waits_for_a_restore_fails_the_copies_of_all() {
         format!("--restore-from={}", archive.display()),
     ]);
     new.mark = old.mark;
-    new.authority = old.authority.clone();
     new.start();
     assert!(new.server.as_ref().unwrap().wait_for_log("ready to serve"));
 
