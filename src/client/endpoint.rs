@@ -75,22 +75,10 @@ pub struct ClientArgs {
     )]
     pub cacert: Option<PathBuf>,
     /// Client certificate file
-    #[arg(
-        long,
-        env = "KVTOOL_CERT",
-        hide_env_values = true,
-        value_name = "FILE",
-        requires = "key"
-    )]
+    #[arg(long, env = "KVTOOL_CERT", hide_env_values = true, value_name = "FILE")]
     pub cert: Option<PathBuf>,
     /// Private key file for --cert
-    #[arg(
-        long,
-        env = "KVTOOL_KEY",
-        hide_env_values = true,
-        value_name = "FILE",
-        requires = "cert"
-    )]
+    #[arg(long, env = "KVTOOL_KEY", hide_env_values = true, value_name = "FILE")]
     pub key: Option<PathBuf>,
     /// Skip verification of the server certificate
     ///
@@ -251,6 +239,14 @@ impl ClientArgs {
             ListenAddress::Tcp { .. } => url.parse()?,
             ListenAddress::Unix(_) => Uri::from_static(SOCKET_ORIGIN),
         };
+
+        // This is not checked with the flags, because a command that only reads a file must work
+        // whatever the variables are.
+        if self.cert.is_some() != self.key.is_some() {
+            let problem = "a client certificate needs its key: give both --cert and --key, or \
+                           their variables";
+            return Err(UsageError::new(problem).into());
+        }
 
         let encryption = if parsed.tls {
             let identity = self.cert.clone().zip(self.key.clone());

@@ -62,7 +62,7 @@ fn send(signal: &str, child: &Child) {
 
 #[test]
 fn command_reaches_the_server_and_decides_the_output_and_the_exit_code() {
-    let script = r#"[ "$ETCDCTL_ENDPOINTS" = "$KVTOOL_ENDPOINTS" ] && "$0" put a b &&
+    let script = r#"[ "$ETCDCTL_ENDPOINTS" = "$KVTOOL_ENDPOINTS" ] && ETCDCTL_USER=root "$0" put a b &&
         "$0" get a --print-value-only && exit 42"#;
     for store in ["raft", "local", "memory"] {
         let sandbox = Sandbox::new();

@@ -139,6 +139,29 @@ async fn etcdctl_variables_are_not_used_for_another_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn incomplete_variables_fail_only_commands_that_connect() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let file = keyspace.data.path().join("saved.db");
+    let file = file.to_str().unwrap();
+    keyspace.run(&["snapshot", "save", file]);
+
+    for variable in ["ETCDCTL_CERT", "ETCDCTL_KEY", "ETCDCTL_DISCOVERY_SRV"] {
+        for args in [["dump", "--snapshot", file], ["diff", file, file]] {
+            let mut offline = command("kvtool", &args);
+            offline.env(variable, "value");
+            succeeded(offline);
+        }
+    }
+
+    let url = keyspace.server.endpoint();
+    let mut online = command("kvtool", &["dump", "--endpoints", &url]);
+    online.env("ETCDCTL_CERT", "value");
+    let (code, _, error) = failed(online);
+    assert_eq!(code, 2);
+    assert!(error.contains("both --cert and --key"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn password_comes_from_a_file_or_from_etcdctl_variables() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, data.path(), &["--bcrypt-cost=4"]);
