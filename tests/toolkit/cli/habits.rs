@@ -104,8 +104,8 @@ async fn etcdctl_variables_are_not_used_for_another_server() {
     let other = format!("127.0.0.1:{}", free_port());
     let both = format!("{other},{url}");
     // The file does not exist, so a command fails if it uses etcdctl's settings.
-    let dump = |args: &[&str], variables: &[(&str, &str)]| {
-        let mut command = command("kvtool", &[&["dump"], args].concat());
+    let inspect = |args: &[&str], variables: &[(&str, &str)]| {
+        let mut command = command("kvtool", &[&["inspect-keyspace"], args].concat());
         command.env("ETCDCTL_CACERT", "missing.pem");
         command.envs(variables.iter().copied());
         command
@@ -114,12 +114,12 @@ async fn etcdctl_variables_are_not_used_for_another_server() {
     let for_other = ("ETCDCTL_ENDPOINTS", &*other);
     let own = ("KVTOOL_ENDPOINTS", address);
     for command in [
-        dump(&[], &[own]),
-        dump(&[], &[own, for_other]),
-        dump(&["--endpoints", address], &[for_other]),
-        dump(&[address], &[for_other]),
-        dump(&["--source", address], &[for_other]),
-        dump(
+        inspect(&[], &[own]),
+        inspect(&[], &[own, for_other]),
+        inspect(&["--endpoints", address], &[for_other]),
+        inspect(&[address], &[for_other]),
+        inspect(&["--source", address], &[for_other]),
+        inspect(
             &[],
             &[("ETCDCTL_ENDPOINTS", address), ("KVTOOL_PASSWORD", "a")],
         ),
@@ -127,11 +127,11 @@ async fn etcdctl_variables_are_not_used_for_another_server() {
         succeeded(command);
     }
     for command in [
-        dump(&[], &[("ETCDCTL_ENDPOINTS", address)]),
-        dump(&["--endpoints", address], &[]),
-        dump(&["--endpoints", address], &[("ETCDCTL_ENDPOINTS", &*both)]),
-        dump(&["--etcdctl-env"], &[own]),
-        dump(&[address], &[for_other, ("KVTOOL_ETCDCTL_ENV", "1")]),
+        inspect(&[], &[("ETCDCTL_ENDPOINTS", address)]),
+        inspect(&["--endpoints", address], &[]),
+        inspect(&["--endpoints", address], &[("ETCDCTL_ENDPOINTS", &*both)]),
+        inspect(&["--etcdctl-env"], &[own]),
+        inspect(&[address], &[for_other, ("KVTOOL_ETCDCTL_ENV", "1")]),
     ] {
         let (_, _, error) = failed(command);
         assert!(error.contains("missing.pem"), "{error}");
