@@ -165,6 +165,8 @@ impl Client {
     pub(crate) async fn catch_up(&self) -> Result<(), Status> {
         match header(&mut self.clone(), kine::HEALTH_KEY).await {
             Err(status) if crate::error::retry::is_transient(&status) => Err(status),
+            // A proxy may be the first to notice the deadline.
+            Err(status) if status.code() == Code::Cancelled => Err(status),
             _ => Ok(()),
         }
     }

@@ -386,11 +386,16 @@ async fn snapshot_of_an_etcd_that_does_not_catch_up_is_outdated() {
         return crate::support::skip("the snapshot of an etcd that lags", "there is no etcd");
     };
     let keyspace = super::Keyspace::new(&Program::Etcd(etcd)).await;
-    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let incoming = TcpIncoming::bind(([127, 0, 0, 1], 0).into()).unwrap();
     let targets = [
         keyspace.server.endpoint(),
-        format!("http://{}", silent.local_addr().unwrap()),
+        format!("http://{}", incoming.local_addr().unwrap()),
     ];
+    let time_out = tower::service_fn(|_: Request<Body>| {
+        let response = tonic::Status::cancelled("Timeout expired").into_http::<Body>();
+        std::future::ready(Ok::<_, std::convert::Infallible>(response))
+    });
+    tokio::spawn(tonic::transport::Server::builder().serve_with_incoming(time_out, incoming));
     let lagging = Proxy::new(&targets, |methods| {
         usize::from(methods.last().unwrap() == "Range")
     });
