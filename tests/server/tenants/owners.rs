@@ -187,13 +187,13 @@ async fn earlier_state_belongs_to_the_ca_that_had_the_name_then() {
     recovery::wait_for_archived(&site, "one", "later").await;
     assert!(backup.terminate().success(), "{}", backup.log());
 
-    for (name, state, owner, stranger) in [
+    for (name, state, owner, refused) in [
         ("first", "--timeline=1", &site.authority, &other),
         ("latest", "--at=latest", &other, &site.authority),
     ] {
         let source = ["--backup=archive", "--tenant", &one, state];
         site.operate(&[&["instance", "restore", name], &source[..]].concat(), 0);
-        assert_eq!(read(&site, name, stranger).await, DENIED, "{name}");
+        assert_eq!(read(&site, name, refused).await, DENIED, "{name}");
         assert_eq!(read(&site, name, owner).await, Ok(true), "{name}");
     }
 }
