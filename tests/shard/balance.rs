@@ -28,9 +28,13 @@ fn random_letters() -> Vec<u8> {
 
 /// Starts a service with 6 MB in its first group.
 async fn filled(groups: &[&str]) -> Service {
+    filled_with(groups, KEYS).await
+}
+
+async fn filled_with(groups: &[&str], keys: usize) -> Service {
     let service = Service::start(groups).await;
     let client = service.client();
-    for first in (0..KEYS).step_by(50) {
+    for first in (0..keys).step_by(50) {
         let pair = |number| Pair {
             key: key(number).into(),
             value: random_letters().into(),
@@ -132,7 +136,8 @@ async fn balance_stops_before_foundationdb_is_full() {
     let Some(cluster) = Cluster::in_memory("a group that fills FoundationDB", "115MiB") else {
         return;
     };
-    let service = filled(&["a"]).await;
+    // FoundationDB has room for about 8 MB, and the new group's share is 12 MB.
+    let service = filled_with(&["a"], 4 * KEYS).await;
     let group = Server::spawn_on(&cluster, "b", "b", free_port());
     assert!(group.ready(), "{}", group.log());
     service.plane.done(&["join", "b", &group.endpoint()]);
