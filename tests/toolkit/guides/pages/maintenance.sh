@@ -37,9 +37,10 @@ chmod +x /run/bin/systemctl
 block "The script"
 mkdir -p $snapshots
 touch $snapshots/snapshot-2020010{1..8}T000000Z.db.zst
-block "A systemd timer" "no problems found" "compacted to revision 6"
+block "A systemd timer" "compacted to revision 6"
 [ "${server[0]}" = kvtool ] || shows defragmented
-kept=("$snapshots"/*)
+grep "problem_count: 0" $snapshots/check.yaml
+kept=("$snapshots"/snapshot-*)
 [ "${#kept[@]} ${kept[0]##*/}" = "8 snapshot-20200102T000000Z.db.zst" ] || fail "kept ${kept[*]}"
 kvtool dump --snapshot "${kept[7]}" --rev 2 --keys-only | grep large
 if command -v systemd-analyze >/dev/null; then
@@ -55,6 +56,13 @@ read -r -a command < <(sed -n 's/.*command: \[\(.*\)\]/\1/p' cronjob.yaml | tr -
 env "${variables[@]}" "${command[@]}" >"$output" 2>errors
 shows "already compacted" little-to-gain
 [ ! -s errors ] || fail "a routine run has printed to stderr: $(cat errors)"
+
+# A cluster whose revision has gone back replaces no snapshot.
+echo 7 >$snapshots/revision
+kept=("$snapshots"/snapshot-*)
+if env "${variables[@]}" "${command[@]}" 2>errors; then fail "a lower revision was accepted"; fi
+grep "went back to 6" errors
+ls "${kept[@]}"
 
 needs rclone "Keep the snapshots in an object store" || exit 0
 mkdir -p store/backups
