@@ -54,7 +54,7 @@ enum Fragments {
     },
 }
 
-/// Tells when a watch must be opened again, because etcd's gRPC proxy could skip changes.
+/// Decides when a watch must be opened again, because etcd's gRPC proxy could skip changes.
 ///
 /// etcd sends a long history in several responses, but the proxy takes a watch for up to date after
 /// the first. It may then merge the watch with that of another client, which skips the rest.
