@@ -4,7 +4,6 @@
 //! latest, and under a key with its number, which is kept for a while. The transaction compares the
 //! mod revision of the fixed key, so only one process can store the successor of a configuration.
 
-mod declarations;
 mod prune;
 
 use super::backend::{
@@ -158,17 +157,10 @@ impl<K: Keyspace> Master<K> {
     pub async fn load(&self, number: Option<u64>) -> Result<Stored> {
         let key = number.map_or(NEWEST, numbered_key);
         let request = TxnRequest {
-            success: vec![get(&key), get(&declarations::KEY)],
+            success: vec![get(&key)],
             ..TxnRequest::default()
         };
-        let mut results = get_results(self.0.txn(request).await?);
-        let mut stored = Stored::read(results.next().flatten())?;
-        if number.is_none()
-            && let Some(declared) = results.next().flatten()
-        {
-            declarations::restore(&mut stored.configuration, &declared.value);
-        }
-        Ok(stored)
+        Stored::read(get_results(self.0.txn(request).await?).next().flatten())
     }
 
     /// Returns the configuration with this `number`, or else the next one that the master has. A
@@ -268,7 +260,6 @@ impl<K: Keyspace> Master<K> {
         mut operations: Vec<RequestOp>,
     ) -> Result<Option<Stored>> {
         let text = encode(&next)?;
-        operations.extend(declarations::record(&next));
         operations.push(put(&NEWEST, text.clone(), 0));
         operations.push(put(&numbered_key(next.number), text, 0));
         let request = TxnRequest {

@@ -8,7 +8,7 @@ use crate::support::server::{Program, Server};
 use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
 use kvtool::pb::kvtool::data::v1::Pair;
 use kvtool::pb::mvccpb::KeyValue;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tempfile::TempDir;
 
 /// Writes 100 keys under `prefix` atomically, and returns whether that has succeeded.
@@ -42,46 +42,6 @@ fn is_spread(service: &Service) -> bool {
     })
 }
 
-/// Stores the configuration without the field `atomic`, as release 0.8.0 does after a change.
-async fn store_as_earlier_release(service: &Service, change: impl Fn(&mut Vec<Value>)) {
-    let mut configurations = stored(service, "kvtool/shard/configuration").await;
-    let KeyValue { key, value, .. } = configurations.remove(0);
-    let mut known: Value = serde_json::from_slice(&value).unwrap();
-    let partitions = known["partitions"].as_array_mut().unwrap();
-    change(partitions);
-    for partition in partitions {
-        partition.as_object_mut().unwrap().remove("atomic");
-    }
-
-    let write = PutRequest {
-        key,
-        value: known.to_string().into(),
-        ..PutRequest::default()
-    };
-    let mut master = Client::connect(&service.plane.0).await.unwrap();
-    master.kv.put(write).await.unwrap();
-}
-
-#[tokio::test]
-async fn earlier_release_erases_only_the_declarations_of_partitions_that_it_changes() {
-    let service = Service::start(&[]).await;
-    let plane = &service.plane;
-    plane.done(&["join", "a", &plane.0]);
-    plane.done(&["add-partition", "users/", "users0"]);
-    let declarations = || {
-        let listed = plane.changed(&["list"]);
-        let partitions = listed["partitions"].as_array().unwrap().iter();
-        Value::from_iter(partitions.map(|partition| partition["atomic"].clone()))
-    };
-
-    store_as_earlier_release(&service, |_| {}).await;
-    assert_eq!(declarations(), json!([false, true, false]));
-
-    // The last partition is merged into the declared one.
-    store_as_earlier_release(&service, |partitions| partitions.truncate(2)).await;
-    assert_eq!(declarations(), json!([false, null]));
-}
-
 #[tokio::test]
 async fn balance_splits_any_partition_but_a_declared_one() {
     let service = Service::start(&["a", "b"]).await;
@@ -107,9 +67,21 @@ async fn balance_waits_until_the_partitions_of_an_earlier_release_are_declared()
         assert!(upsert(&service, prefix).await);
     }
 
-    // In a service of release 0.8.0, the master has no record either.
-    store_as_earlier_release(&service, |_| {}).await;
-    service.run(&["del", "kvtool/shard/atomic", "--own-keyspace"]);
+    // Release 0.8.0 stores the same configuration without the field.
+    let mut master = Client::connect(&plane.0).await.unwrap();
+    let KeyValue { key, value, .. } = stored(&service, "kvtool/shard/configuration")
+        .await
+        .remove(0);
+    let mut known: Value = serde_json::from_slice(&value).unwrap();
+    for partition in known["partitions"].as_array_mut().unwrap() {
+        partition.as_object_mut().unwrap().remove("atomic");
+    }
+    let write = PutRequest {
+        key,
+        value: known.to_string().into(),
+        ..PutRequest::default()
+    };
+    master.kv.put(write).await.unwrap();
 
     // Whole partitions may move, as they did in that release.
     let partitions = service.layout().len();
