@@ -287,7 +287,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l tenant -d 'Use 
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l no-keys -d 'Do not read or hash the keys and their history'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l wait -d 'Wait until all endpoints are healthy, for at most this long [default: 1m]' -r
@@ -315,7 +315,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l own-keyspace -d
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l interval -d 'Time between samples' -r
@@ -344,7 +344,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l once -d 'Print one
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l no-watch -d 'Do not watch for writes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l no-discovery -d 'Show only --endpoints, not the other members of their cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l rev -l revision -d 'Revision to read [default: the current revision]' -r
@@ -412,7 +412,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l show-secrets -d 'S
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l lease -d 'Attach the key to this lease, in hexadecimal' -r
@@ -447,7 +447,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l hex -d 'Print keys
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l rate -d 'Delete at most this many keys per second' -r
@@ -481,7 +481,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l hex -d 'Print keys
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l rev -l revision -d 'Revision to start at [default: the next revision]' -r
@@ -512,7 +512,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l hex -d 'Print ke
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l decode -d 'Show Kubernetes objects as kubectl does, with Secrets redacted' -r -f -a "kubernetes\t''"
@@ -540,7 +540,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l hex -d 'Print keys
 complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l ttl -d 'How long the lock outlasts a holder that has died, in seconds or with a unit' -r
@@ -567,7 +567,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l hex -d 'Print key
 complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l ttl -d 'How long the leadership outlasts a leader that has died, in seconds or with a unit' -r
@@ -595,7 +595,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l hex -d 'Print ke
 complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l prefix -d 'Dump only keys that begin with TEXT, or with KEY [default: all keys]' -r
@@ -664,7 +664,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l all-groups -d 'Co
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l input-format -d 'What the file contains [default: detected]' -r -f -a "dump\t'Records whose key and value are text, as from `kvtool dump`'
@@ -702,7 +702,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l dry-run -d 'List 
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l force -d 'Load Kubernetes objects that controllers may delete, and delete keys in use'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l own-keyspace -d 'Write to the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s n -l namespace -d 'Namespace of the object, if its kind has namespaces' -r
@@ -761,7 +761,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l force -d 'Wri
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l own-keyspace -d 'Write to the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand history" -s n -l namespace -d 'Namespace of the object, if its kind has namespaces' -r
@@ -815,7 +815,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l show-secrets -
 complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand history" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand history" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -s n -l namespace -d 'Namespace of the object, if its kind has namespaces' -r
@@ -877,7 +877,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l show-managed-fi
 complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l own-keyspace -d 'Write to the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l prefix -d 'Compare only keys with this prefix [default: all keys]' -r
@@ -944,7 +944,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l show-secrets -d '
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l rev -l revision -d 'Revision at which to compare members, and keys with history' -r
@@ -995,14 +995,14 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l all-groups -d 'C
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l revision -l rev -d 'Compact to this revision' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l keep-last -d 'Keep this many of the latest revisions' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l older-than -d 'Keep revisions newer than this duration' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l bump-revision -d 'Raise the revision by at least this number' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l state -d 'Accepted for the scripts of earlier releases, which kept their samples in a file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l state -d 'Keep the sample of a full keyspace next to this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -1022,6 +1022,7 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l physical -d 'Accepted as in etcdctl, and in effect by default'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l no-wait -d 'Do not wait for the old versions to be deleted'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l defrag -d 'Afterwards, do what `kvtool defrag` does'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l dry-run -d 'Estimate the space freed, without compacting'
@@ -1030,7 +1031,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-groups -d 
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l force -d 'Skip unhealthy members, even if the cluster then pauses'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l min-gain -d 'Skip members that would shrink by less than this or 1 MiB' -r
@@ -1059,7 +1060,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l own-keyspace -d
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and not __fish_seen_subcommand_from list disarm help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1089,7 +1090,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1115,7 +1116,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the active alarms'
@@ -1187,7 +1188,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l all-i
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l count -d 'Count exactly instead of using FoundationDB\'s estimates'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1244,7 +1245,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l own-keyspace -d 'On a master, or as an operator of tenants, cover only the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1266,7 +1267,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1288,7 +1289,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1311,7 +1312,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l keys -d 'Also show the keys of the lease'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1334,7 +1335,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l once -d 'Renew the lease only once, and fail if it does not exist'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the leases, with their times and their keys'
@@ -1378,8 +1379,9 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l read-only -d 'Do not let the user write'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l interactive -d 'Accepted as in etcdctl: there is a prompt whenever standard input is a terminal'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l no-password -d 'Give a new user no password, so that only a client certificate can name it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l own-keyspace -d 'On a master, mean its own keyspace and not the sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l new-user-password-file -d 'File whose first line is the password [default: a prompt, or standard input]' -r -F
@@ -1405,7 +1407,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l interactive -d 'Accepted as in etcdctl: there is a prompt whenever standard input is a terminal'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l no-password -d 'Give a new user no password, so that only a client certificate can name it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1427,7 +1429,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1450,7 +1452,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l detail -d 'Show the permissions of each role'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1472,7 +1474,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l new-user-password-file -d 'File whose first line is the password [default: a prompt, or standard input]' -r -F
@@ -1497,7 +1499,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l interactive -d 'Accepted as in etcdctl: there is a prompt whenever standard input is a terminal'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1519,7 +1521,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1541,7 +1543,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "ensure" -d 'Give an application a user that may use one prefix'
@@ -1581,7 +1583,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1603,7 +1605,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1625,7 +1627,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1647,7 +1649,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1670,8 +1672,9 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l prefix -d 'Select all keys that begin with KEY'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l from-key -d 'Select KEY and all keys after it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l own-keyspace -d 'On a master, mean its own keyspace and not the sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1695,7 +1698,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l prefix -d 'Select all keys that begin with KEY'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l from-key -d 'Select KEY and all keys after it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from help" -f -a "add" -d 'Add a role, which has no permissions yet'
@@ -1731,8 +1734,9 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l force -d 'Do not check that you can still log in'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l own-keyspace -d 'On a master, mean its own keyspace and not the sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1753,8 +1757,9 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l own-keyspace -d 'On a master, mean its own keyspace and not the sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1775,8 +1780,9 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l own-keyspace -d 'On a master, mean its own keyspace and not the sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1797,8 +1803,9 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l own-keyspace -d 'On a master, mean its own keyspace and not the sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "enable" -d 'Require a user for every request'
@@ -1836,7 +1843,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l size -d 'Size limit, such as 2GiB' -r
@@ -1876,7 +1883,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l if-not-exists -d 'Succeed and change nothing if the instance exists'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l size -d 'Size limit, such as 2GiB' -r
@@ -1902,7 +1909,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1925,7 +1932,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1948,7 +1955,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l snapshot -d 'Snapshot file, or a directory with the snapshots of all tenants' -r -F
@@ -1981,7 +1988,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l replace -d 'Discard the data of an instance that has been written to'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l all-tenants -d 'Restore all tenants of the source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2005,7 +2012,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l yes -d 'Do not ask for confirmation'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from help" -f -a "list" -d 'List all instances'
@@ -2024,7 +2031,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand member; and not __fish_see
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and not __fish_seen_subcommand_from list add remove update promote help" -f -a "update" -d 'Change the peer URLs of a member'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and not __fish_seen_subcommand_from list add remove update promote help" -f -a "promote" -d 'Promote a caught-up learner to a voting member'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and not __fish_seen_subcommand_from list add remove update promote help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "simple\t'The lines that etcdctl prints'
+table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l endpoints -d 'Server endpoints, tried in order' -r
@@ -2043,7 +2051,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l peer-urls -d 'Peer URLs of the new member' -r
@@ -2067,7 +2075,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_su
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l learner -d 'Add it as a learner, which cannot vote until promoted'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2089,7 +2097,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l peer-urls -d 'New peer URLs, which replace the old ones' -r
@@ -2112,7 +2120,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2134,7 +2142,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the members'
@@ -2162,7 +2170,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l data-dir -d 'Data directory of the surviving member' -r -F
@@ -2199,7 +2207,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l ten
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l dry-run -d 'Check the versions of the servers, but change nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l yes -d 'Do not ask for confirmation'
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -2234,7 +2242,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from status" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2316,7 +2324,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_su
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l to-time -d 'Restore the state at this time' -r
@@ -2420,7 +2428,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l own-keyspace -
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l bump-revision -d 'With --force, raise the revision by at least this number' -r
@@ -2452,7 +2460,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l allow-unfenced
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l allow-unhealthy -d 'Switch although a member of either side is unhealthy'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l allow-direct-clients -d 'Switch although clients renew leases on the source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2476,7 +2484,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l tenant -d 'Use 
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l dry-run -d 'Show both sides, but replace nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l yes -d 'Do not ask for confirmation'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -2523,7 +2531,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l exact -d 'Read all values instead of estimating sizes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2547,7 +2555,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l force -d 'Replace a group whose keyspace is lost'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l rebalance -d 'Then spread the data evenly, as `balance` does'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2569,7 +2577,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2591,7 +2599,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2613,7 +2621,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2635,7 +2643,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l id -d 'ID of the new partition [default: chosen automatically]' -r
@@ -2658,7 +2666,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2680,7 +2688,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2702,7 +2710,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2727,7 +2735,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l force -d 'Accept a snapshot of another sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l yes -d 'Do not ask before a directory takes the saved service itself back'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2752,7 +2760,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l force -d 'Go on without the groups that do not respond'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l without-auth -d 'Accept a master without authentication, although a group has it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2774,7 +2782,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2796,7 +2804,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2818,7 +2826,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l endpoints -d 'Server endpoints, tried in order' -r
@@ -2837,7 +2845,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l endpoints -d 'Server endpoints, tried in order' -r
@@ -2856,7 +2864,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l endpoints -d 'Server endpoints, tried in order' -r
@@ -2875,7 +2883,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l interval -d 'With --follow, the pause between two checks [default: 5s]' -r
@@ -2904,7 +2912,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l split -d 'Split partitions as needed, which is the default'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l force -d 'Allow splits of partitions from release 0.8.0 or earlier'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l listen-url -d 'URL to listen on' -r
@@ -2932,7 +2940,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from demo" -l rounds -d 'Number of moves, each with a kill' -r
@@ -3044,7 +3052,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -s V -l version -d 'Print version'
@@ -3113,7 +3121,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -s V -l version -d 'Print version'
@@ -3182,7 +3190,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -s V -l version -d 'Print version'
@@ -3254,7 +3262,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -s V -l version -d 'Print version'
@@ -3324,7 +3332,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -s V -l version -d 'Print version'
@@ -3397,7 +3405,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -s V -l version -d 'Print version'
@@ -3466,7 +3474,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -s V -l version -d 'Print version'
@@ -3536,7 +3544,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -s V -l version -d 'Print version'
@@ -3605,7 +3613,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -s V -l version -d 'Print version'
@@ -3670,7 +3678,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -s V -l version -d 'Print version'
@@ -3728,7 +3736,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l reuse -d 'Use the objects of an earlier run instead of writing them again'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l cleanup -d 'Delete the keys that this run wrote, and the instances that it created, afterwards'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s V -l version -d 'Print version'
@@ -3763,7 +3771,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -s V -l version -d 'Print version'
@@ -3816,7 +3824,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l cluster -d 'Ask every member of the cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -s V -l version -d 'Print version'
@@ -3840,7 +3848,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l cluster -d 'Ask every member of the cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -s V -l version -d 'Print version'
@@ -3865,7 +3873,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l cluster -d 'Ask every member of the cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -s V -l version -d 'Print version'
@@ -3894,7 +3902,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l tenant -d '
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l physical -d 'Wait until the old versions are deleted'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l own-keyspace -d 'On a master, or as an operator of tenants, cover only the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l prefix -d 'Copy only the keys with this prefix' -r
@@ -3928,7 +3936,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l tenant -d 
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l no-dest-prefix -d 'Remove --prefix in the copies'
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l own-keyspace -d 'On a master, or as an operator of tenants, cover only the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and not __fish_seen_subcommand_from validate enable cancel help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -3956,7 +3964,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -3978,7 +3986,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -4000,7 +4008,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l etcdctl-env -d 'Use etcdctl\'s variables for any server, also beside KVTOOL_* ones'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from help" -f -a "validate" -d 'Check that the cluster can go back to a version'
