@@ -3,7 +3,7 @@
 use super::toolkit::{Service, assert_fails, report};
 use crate::support;
 use crate::support::cluster::Cluster;
-use crate::support::server::{Program, Server, free_port};
+use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::wait::eventually;
 use kvtool::pb::kvtool::data::v1::Pair;
 use serde_json::{Value, json};
@@ -11,6 +11,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 
 const KEYS: usize = 600;
+const VALUE_BYTES: usize = 9995;
 /// The size of all keys and values that `fill` stores.
 const BYTES: u64 = KEYS as u64 * 10_000;
 
@@ -19,8 +20,8 @@ fn key(number: usize) -> String {
 }
 
 /// Returns a value. A group would compress repeated bytes, which then take none of its quota.
-fn random_letters() -> Vec<u8> {
-    let mut value = vec![0_u8; 9995];
+fn random_letters(count: usize) -> Vec<u8> {
+    let mut value = vec![0_u8; count];
     rand::fill(&mut value[..]);
     value.iter_mut().for_each(|byte| *byte = b'a' + *byte % 26);
     value
@@ -28,16 +29,16 @@ fn random_letters() -> Vec<u8> {
 
 /// Starts a service with 6 MB in its first group.
 async fn filled(groups: &[&str]) -> Service {
-    filled_with(groups, KEYS).await
+    filled_with(groups, KEYS, VALUE_BYTES).await
 }
 
-async fn filled_with(groups: &[&str], keys: usize) -> Service {
+async fn filled_with(groups: &[&str], keys: usize, value_bytes: usize) -> Service {
     let service = Service::start(groups).await;
     let client = service.client();
     for first in (0..keys).step_by(50) {
         let pair = |number| Pair {
             key: key(number).into(),
-            value: random_letters().into(),
+            value: random_letters(value_bytes).into(),
         };
         client
             .upsert((first..first + 50).map(pair).collect())
@@ -137,7 +138,7 @@ async fn balance_stops_before_foundationdb_is_full() {
         return;
     };
     // FoundationDB has room for about 8 MB, and the new group's share is 12 MB.
-    let service = filled_with(&["a"], 4 * KEYS).await;
+    let service = filled_with(&["a"], 4 * KEYS, VALUE_BYTES).await;
     let group = Server::spawn_on(&cluster, "b", "b", free_port());
     assert!(group.ready(), "{}", group.log());
     service.plane.done(&["join", "b", &group.endpoint()]);
@@ -151,16 +152,34 @@ async fn balance_stops_before_foundationdb_is_full() {
 }
 
 #[tokio::test]
-async fn group_leaves_for_one_that_its_atomic_partition_fills_by_half() {
+async fn group_leaves_for_one_that_its_atomic_partition_nearly_fills_by_half() {
     let service = filled(&["a"]).await;
     service.plane.done(&["add-partition", "k/", "k0"]);
     let disk = tempfile::tempdir().unwrap();
-    let quota = ["--quota-backend-bytes", &(2 * BYTES).to_string()];
+    let quota = ["--quota-backend-bytes", &(BYTES / 45 * 100).to_string()];
     let other = Server::start(&Program::Kvtool, disk.path(), &quota);
     service.plane.done(&["join", "b", &other.endpoint()]);
 
     service.plane.done(&["leave", "a"]);
     assert_eq!(sizes(&service), Some([("b".to_owned(), BYTES)].into()));
+}
+
+#[tokio::test]
+async fn group_does_not_leave_for_an_etcd_whose_pages_would_exceed_its_quota() {
+    let Some(etcd) = Etcd::find() else {
+        return support::skip("a group that leaves for etcd", "no etcd to be a group");
+    };
+    // These 6.3 MB take about 12 MB in etcd.
+    let service = filled_with(&["a"], 3000, 2100).await;
+    service.plane.done(&["add-partition", "k/", "k0"]);
+    let disk = tempfile::tempdir().unwrap();
+    let quota = ["--quota-backend-bytes", "9000000"];
+    let other = Server::start(&Program::Etcd(etcd), disk.path(), &quota);
+    service.plane.done(&["join", "b", &other.endpoint()]);
+
+    let left = service.run(&["shard", "leave", "a"]);
+    assert_fails(&left, 4, "group b has too little room");
+    assert_eq!(sizes(&service).unwrap()["b"], 0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -57,6 +57,12 @@ impl Weight {
     pub(super) fn stored_bytes(&self) -> u64 {
         self.bytes + 64 * self.keys
     }
+
+    /// Returns the room that a move of the keys needs. etcd stores values of about 2 KiB in pages
+    /// that are half empty, and a move also stores the writes that it replays.
+    pub(super) fn needed_room(&self) -> u64 {
+        2 * self.stored_bytes()
+    }
 }
 
 impl Add for Weight {

@@ -95,8 +95,9 @@ impl fmt::Display for Obstacle {
             ),
             Self::Quota { group } => write!(
                 f,
-                "group {group} has too little room below its quota or in its store: compact it, \
-                 give it more space, or add a group"
+                "group {group} has too little room below its quota or in its store, where the keys \
+                 may take twice their size: compact it, give it more space, or add a group. If you \
+                 know that a partition fits, use `kvtool shard move`"
             ),
             Self::Undeclared { partition } => write!(
                 f,
@@ -293,7 +294,7 @@ impl<'a> Planner<'a> {
         let room = |group: &Group| self.facts.room.get(group.name).map(|room| room.tight_bytes);
         let total: Option<u64> = self.others(name).iter().map(room).sum();
         let source = self.groups.iter().find(|group| group.name == name);
-        let needed = source.map_or(0, |source| source.weight.stored_bytes());
+        let needed = source.map_or(0, |source| source.weight.needed_room());
         total.is_none_or(|total| needed <= total)
     }
 

@@ -55,13 +55,12 @@ impl Planner<'_> {
 
     /// Returns whether a group has room for this weight.
     pub(super) fn fits(&self, weight: &Weight, group: &str) -> bool {
-        let bytes = weight.stored_bytes();
+        let bytes = weight.needed_room();
         self.facts
             .room
             .get(group)
             .is_none_or(|room| match self.lifted {
-                // Stores differ in their overhead, and a move also stores the writes that it replays.
-                Limit::Nothing | Limit::Earlier => 2 * bytes <= room.bytes,
+                Limit::Nothing | Limit::Earlier => bytes <= room.bytes,
                 Limit::Reserve => bytes <= room.tight_bytes,
                 Limit::Quota | Limit::Undeclared | Limit::Declared => true,
             })

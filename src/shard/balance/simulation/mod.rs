@@ -383,7 +383,8 @@ fn group_leaves_if_its_keys_fit_and_otherwise_spares_the_reserves() {
         // One group takes a whole partition, or several share the keys.
         let others = &GROUPS[1..world.random.random_range(2..=GROUPS.len())];
         others.iter().for_each(|name| world.join(name));
-        if others.len() == 1 && world.random.random() {
+        let is_whole = others.len() == 1 && world.random.random();
+        if is_whole {
             world.declare(&key(0));
         }
         let set_quotas = |world: &mut World, percent: u64| {
@@ -394,7 +395,8 @@ fn group_leaves_if_its_keys_fit_and_otherwise_spares_the_reserves() {
             quota
         };
 
-        let percent = world.random.random_range(30..100);
+        let too_small = if is_whole { 100..210 } else { 30..100 };
+        let percent = world.random.random_range(too_small);
         let quota = set_quotas(world, percent);
         let obstacle = world.pursue(Goal::Drain("a".to_owned()));
         assert!(matches!(obstacle, Some(Obstacle::Quota { .. })));
@@ -402,7 +404,8 @@ fn group_leaves_if_its_keys_fit_and_otherwise_spares_the_reserves() {
         let has_reserve = |name: &&str| sizes[*name] <= quota / 100 * 82;
         assert!(others.iter().all(has_reserve), "{sizes:?}");
 
-        let percent = world.random.random_range(112..240);
+        let enough = if is_whole { 230..250 } else { 140..240 };
+        let percent = world.random.random_range(enough);
         let quota = set_quotas(world, percent);
         world.leave("a");
         let sizes = world.group_bytes();
@@ -417,7 +420,7 @@ fn leaving_group_takes_no_reserve_while_another_group_has_room() {
         world.declare(&key(0));
         world.join("b");
         world.join("c");
-        world.quotas.insert("b".to_owned(), 2 * total);
+        world.quotas.insert("b".to_owned(), total / 5 * 12);
         world.leave("a");
         assert_eq!(world.group_bytes()["b"], 0);
     });
