@@ -2,7 +2,7 @@
 
 use super::Plane;
 use super::nodes::stub;
-use super::toolkit::{Service, assert_fails, kvtool, stderr};
+use super::toolkit::{Service, assert_fails, kvtool, path_in, report, stderr};
 use crate::server::metrics::Page;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
@@ -291,6 +291,35 @@ async fn dump_does_not_log_in_for_each_partition() {
     assert!(done, "{output}");
     let logins = Page::of(([127, 0, 0, 1], server.port()).into()).sample(LOGINS);
     assert!(logins < 10.0, "{logins} logins for 10 partitions");
+}
+
+#[tokio::test]
+async fn reader_saves_the_service_of_a_master_with_other_keys() {
+    let directory = tempfile::tempdir().unwrap();
+    let server = Server::start(&Program::Kvtool, &directory.path().join("data"), &[]);
+    let plane = Plane(server.endpoint());
+    let run = |line: &str| {
+        let words = line.split(' ').chain(["--endpoints", &plane.0]);
+        let output = kvtool(&Vec::from_iter(words));
+        assert!(output.status.success(), "{line}: {}", stderr(&output));
+        output
+    };
+    run("put other value");
+    run("user add backup:secret");
+    run("role add readers");
+    run("role grant-permission readers read a --from-key");
+    run("user grant-role backup readers");
+    plane.changed(&["join", "a", &plane.0]);
+    run("put item value");
+    enable_authentication(&server).await;
+
+    let path = path_in(&directory, "saved");
+    let saved = run(&format!("snapshot save {path} --user=backup:secret -ojson"));
+    let warning = stderr(&saved);
+    assert!(warning.contains("are not saved"), "{warning}");
+    assert!(report(&saved)["master"].is_null());
+    let dumped = report(&kvtool(&["dump", "--snapshot", &path]));
+    assert_eq!(dumped["key"], "item");
 }
 
 #[tokio::test]

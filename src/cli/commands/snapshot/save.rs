@@ -6,7 +6,7 @@ use super::stopped::DataDirectory;
 use super::{create_output, etcd_quota, note_quota};
 use crate::cli::commands::all_groups::describe;
 use crate::cli::commands::scope::ScopeArgs;
-use crate::cli::commands::{all_tenants, refusal};
+use crate::cli::commands::{all_tenants, refusal, unless_denied};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Dialer, ServerKind, survey};
 use crate::copy::upstream::scope::Scope;
@@ -28,6 +28,8 @@ use std::io::Seek;
 use std::path::{Path, PathBuf};
 
 const BEHIND: &str = "the member has not caught up with its cluster within --command-timeout";
+const MASTER_DENIED: &str = "the master's keys outside the service are not saved, because this user \
+                             may not take a snapshot of it: give a user with the role root";
 
 /// Save a snapshot of a server or of its data directory
 ///
@@ -198,7 +200,10 @@ async fn save_service_in(args: &SaveArgs, path: &Path, master: &Dialer) -> Resul
     let mut saved_master = None;
     if groups.service.master_has_foreign_keys().await? {
         let file = path.join(MASTER_SNAPSHOT);
-        saved_master = Some(Box::pin(save_from_server(args, &file, master)).await?);
+        saved_master = unless_denied(Box::pin(save_from_server(args, &file, master)).await)?;
+        if saved_master.is_none() {
+            progress::warn(MASTER_DENIED);
+        }
     }
     Ok(SavedService {
         contents: directory.finish().map_err(Error::from)?,
