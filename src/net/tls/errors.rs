@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 use tokio_rustls::rustls::pki_types::{UnixTime, pem};
-use tokio_rustls::rustls::{CertificateError, Error, OtherError};
+use tokio_rustls::rustls::{CertificateError, Error, InvalidMessage, OtherError};
 
 /// The reason why a certificate is not accepted, and what to do about it.
 #[derive(Debug, thiserror::Error)]
@@ -36,6 +36,17 @@ pub(super) fn explain(error: io::Error) -> io::Error {
         Some(message) => io::Error::new(error.kind(), message),
         None => error,
     }
+}
+
+/// Returns whether a handshake has failed because the server responded in another protocol.
+pub(crate) fn is_plain_response(error: &io::Error) -> bool {
+    let found = error
+        .get_ref()
+        .and_then(|inner| inner.downcast_ref::<Error>());
+    matches!(
+        found,
+        Some(Error::InvalidMessage(InvalidMessage::InvalidContentType))
+    )
 }
 
 pub(super) fn date(time: UnixTime) -> humantime::Rfc3339Timestamp {

@@ -22,6 +22,7 @@ mod x509;
 
 pub use certificate::CertificateNames;
 pub use client::{Encryption, Identity, Trust, system_authorities};
+pub(crate) use errors::is_plain_response;
 pub(crate) use issuer::{Issuer, trusts_any_of};
 pub(crate) use reloaded::Reloaded;
 pub(crate) use trust::Allowlist;

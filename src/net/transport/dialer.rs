@@ -42,18 +42,22 @@ const HTTPS_PORT: u16 = 443;
 const LOCAL_URL: &str = "http://localhost";
 const LOCAL_TLS_URL: &str = "https://localhost";
 
-/// Returns the URL of the same address with TLS. All else keeps its spelling.
-pub(crate) fn with_tls(url: &str) -> String {
-    match url.split_once(':') {
+/// Returns whether two lists of URLs have an address in common, with or without TLS.
+pub(crate) fn share_address(ones: &[String], others: &[String]) -> bool {
+    let with_tls = |url: &String| match url.split_once(':') {
         Some((scheme @ ("http" | "unix"), rest)) => format!("{scheme}s:{rest}"),
-        _ => url.to_owned(),
-    }
+        _ => url.clone(),
+    };
+    let others = Vec::from_iter(others.iter().map(with_tls));
+    ones.iter().any(|url| others.contains(&with_tls(url)))
 }
 
 /// Settings for connecting to other servers.
 #[derive(Debug, Clone, Default)]
 pub struct Dialer {
     trust: Trust,
+    /// Whether URLs without TLS are tried with it first.
+    prefers_tls: bool,
     /// The source address of outgoing connections.
     local: Option<IpAddr>,
     /// The names that a server's certificate must have.
@@ -169,9 +173,14 @@ impl Dialer {
         }
     }
 
-    /// Returns whether it can connect to URLs with TLS.
-    pub(crate) fn has_tls(&self) -> bool {
-        !matches!(self.trust, Trust::Unconfigured)
+    /// Uses TLS, if it is configured, for every server that does not respond without it, whatever
+    /// the URL says. A cluster can then move to TLS and back with no change to its stored URLs.
+    pub(crate) fn preferring_tls(self) -> Self {
+        let prefers_tls = !matches!(self.trust, Trust::Unconfigured);
+        Self {
+            prefers_tls,
+            ..self
+        }
     }
 
     /// Sets the source address of outgoing connections.
@@ -200,7 +209,7 @@ impl Dialer {
     async fn connector(&self, url: &str) -> Result<Connector, String> {
         let target = Target::parse(url)?;
         Ok(Connector {
-            encryption: if target.is_encrypted() {
+            encryption: if target.is_encrypted() || self.prefers_tls {
                 Some(self.trust.encryption(self.allowlist.clone()).await?)
             } else {
                 None
@@ -286,11 +295,16 @@ impl Connector {
     /// Connects, offering `protocol` through ALPN if TLS is used.
     async fn open(&self, protocol: &[u8]) -> io::Result<(Box<dyn Io>, Meter)> {
         let target = &self.target;
-        let (mut stream, meter) = target.connect(&self.addresses, self.local).await?;
         if let Some(encryption) = &self.encryption {
-            stream = Box::new(encryption.wrap(target.host(), protocol, stream).await?);
+            let (stream, meter) = target.connect(&self.addresses, self.local).await?;
+            match encryption.wrap(target.host(), protocol, stream).await {
+                Ok(stream) => return Ok((Box::new(stream), meter)),
+                // No other failure, such as a bad certificate, shows that the server lacks TLS.
+                Err(error) if !target.is_encrypted() && tls::is_plain_response(&error) => {}
+                Err(error) => return Err(error),
+            }
         }
-        Ok((stream, meter))
+        target.connect(&self.addresses, self.local).await
     }
 }
 

@@ -9,7 +9,7 @@ use super::link::Link;
 use super::pull::{Inbox, Offer};
 use super::stream::Caller;
 use super::{Described, REMOVAL_GRACE, Route, Traffic};
-use crate::net::transport::dialer::{Dialer, with_tls};
+use crate::net::transport::dialer::Dialer;
 use crate::store::raft::eraftpb::Message;
 use crate::store::raft::{Members, Outgoing, RaftTransport};
 use parking_lot::Mutex;
@@ -114,17 +114,6 @@ impl Network {
             others.entry(*id).or_default().extend_from_slice(urls);
         }
         others.remove(&id);
-
-        // A member that has moved to TLS can update its stored URLs only once there is a quorum.
-        if self.dialer.has_tls() {
-            for urls in others.values_mut() {
-                for secured in Vec::from_iter(urls.iter().map(|url| with_tls(url))) {
-                    if !urls.contains(&secured) {
-                        urls.push(secured);
-                    }
-                }
-            }
-        }
         others
     }
 

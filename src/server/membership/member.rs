@@ -10,7 +10,7 @@
 //! A member that has lost its data must not start under its old ID, because it has forgotten its
 //! votes. The first two ways therefore ask the peers whether that ID has started before.
 
-use super::{peer_tls, peer_urls};
+use super::peer_urls;
 use crate::advice::Advice;
 use crate::advice::procedures::replace_member;
 use crate::error::{Error, UsageError};
@@ -160,7 +160,6 @@ pub(super) async fn start(
         }
     });
 
-    peer_tls::start_update(config, &raft);
     let port = PeerPort::open(peer_ports, &raft, &network, traffic);
     Ok((raft, port))
 }
@@ -252,7 +251,9 @@ fn quiet_dialer(config: &ClusterConfig) -> Dialer {
     let election_timeout = config.heartbeat * config.election_heartbeats as u32;
     let dialer = tls_dialer(config.tls.as_ref(), config.client_identity.clone());
     let dialer = dialer.waiting(Duration::from_secs(1) + election_timeout);
-    dialer.with_source_address(config.source_address)
+    dialer
+        .preferring_tls()
+        .with_source_address(config.source_address)
 }
 
 /// Returns a dialer for servers with the same TLS settings as this one. It presents `client_identity` or
@@ -350,6 +351,7 @@ pub(in crate::server) async fn restored(
     let memberships = join_all(others.iter().map(|url| fetch_members(dialer, url))).await;
     for cluster in memberships.iter().flatten() {
         let awaited = Vec::from_iter(unstarted(cluster).map(peer_urls_of));
+        let awaited = moved_like(own_urls, &awaited);
         if !matches!(peer_urls::find(own_urls, &awaited).await, Ok(Some(_))) {
             continue;
         }
@@ -504,6 +506,17 @@ fn peer_urls_of(member: &Member) -> Vec<HostUrl> {
     urls.filter_map(|url| url.parse().ok()).collect()
 }
 
+/// Returns the `stored` URLs of members, with TLS if all `listed` ones have it. The settings of a
+/// cluster move to TLS before its membership does.
+fn moved_like(listed: &[HostUrl], stored: &[Vec<HostUrl>]) -> Vec<Vec<HostUrl>> {
+    let has_moved = listed.iter().all(|url| url.tls);
+    let mut moved = stored.to_vec();
+    for url in moved.iter_mut().flatten() {
+        url.tls |= has_moved;
+    }
+    moved
+}
+
 /// Returns the URLs of each member in `--initial-cluster`.
 ///
 /// A member that has not started yet has no name, so the flag can read `a=URL1,=URL2,=URL3`. That
@@ -511,10 +524,11 @@ fn peer_urls_of(member: &Member) -> Vec<HostUrl> {
 /// a name are therefore grouped by the member of `known` that has them.
 fn listed_members<'a>(config: &'a ClusterConfig, known: &Members) -> Vec<&'a [HostUrl]> {
     let owner = |url: &HostUrl| {
-        known
-            .members
-            .values()
-            .position(|member| peer_urls_of(member).contains(url))
+        known.members.values().position(|member| {
+            peer_urls_of(member)
+                .iter()
+                .any(|own| own.place == url.place)
+        })
     };
     let mut listed = Vec::new();
     for (name, urls) in &config.initial {
@@ -560,10 +574,11 @@ async fn check_membership(
     // Each listed member is paired with one actual member, which then leaves the candidates. Those
     // whose URLs are spelled the same go first. Their host names then never have to be resolved,
     // which could fail for a member that is down.
-    listed.sort_by_key(|urls| peer_urls::find_literally(urls, &actual).is_none());
+    listed
+        .sort_by_key(|urls| peer_urls::find_literally(urls, &moved_like(urls, &actual)).is_none());
     let mut own_id = 0;
     for urls in listed {
-        let found = peer_urls::find(urls, &actual).await;
+        let found = peer_urls::find(urls, &moved_like(urls, &actual)).await;
         let found = found.map_err(|error| mismatch(format!("; {error}")))?;
         let index = found.ok_or_else(|| mismatch(String::new()))?;
         actual.swap_remove(index);

@@ -6,7 +6,6 @@
 //! - `discovery`: finds the initial members through etcd's v3 discovery protocol.
 //! - `dns_discovery`: finds them in DNS SRV records.
 //! - `member`: starts a Raft member by bootstrapping, joining or restarting.
-//! - `peer_tls`: moves a member's stored peer URLs to TLS.
 //! - `peer_urls`: compares peer URLs by their addresses.
 
 pub(crate) mod copied_backup;
@@ -15,5 +14,4 @@ pub(crate) mod dns_discovery;
 pub(crate) mod manager;
 pub(crate) mod member;
 pub(super) mod memory_group;
-mod peer_tls;
 pub(super) mod peer_urls;

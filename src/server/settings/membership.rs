@@ -5,7 +5,7 @@ use super::table::*;
 use super::{Backend, ClusterConfig, HostUrl, Layers, Settings};
 use crate::error::UsageError;
 use crate::files::text;
-use crate::net::transport::dialer::with_tls;
+use crate::net::transport::dialer::share_address;
 use crate::store::raft::{Member, Members};
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -25,8 +25,7 @@ impl Server {
     /// Returns whether `member` was added at this server's address, with or without TLS. While
     /// the servers move to TLS one by one, their lists and the membership differ in that.
     pub(crate) fn hosts(&self, member: &Member) -> bool {
-        let is_own = |url: &String| self.urls.iter().any(|own| with_tls(own) == with_tls(url));
-        member.peer_urls.iter().any(is_own)
+        share_address(&self.urls, &member.peer_urls)
     }
 
     pub(crate) fn member_in<'a>(&self, cluster: &'a Members) -> Option<&'a Member> {

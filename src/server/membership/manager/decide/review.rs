@@ -10,6 +10,7 @@
 //! The module `survey` defines the terms *survivor*, *out*, *generation* and *side*.
 
 use super::survey::{Peer, Survey};
+use crate::net::transport::dialer::share_address;
 use crate::store::raft::{Member, Relation, quorum};
 
 /// How far the time of its last quorum may lag on a member that is serving.
@@ -229,7 +230,8 @@ fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
     let has_left = |voter: &Member| {
         let mut members = forced.cluster.members.values();
         members.any(|new_member| {
-            new_member.peer_urls == voter.peer_urls && !(new_member.is_learner && can_elect)
+            share_address(&new_member.peer_urls, &voter.peer_urls)
+                && !(new_member.is_learner && can_elect)
         })
     };
     let remaining = old

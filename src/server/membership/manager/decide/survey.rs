@@ -9,6 +9,7 @@
 //! - A *side* consists of the members that have one generation and logs that have not forked.
 //! - A *working* member is not out, and its side has a leader or the votes to elect one.
 
+use crate::net::transport::dialer::share_address;
 use crate::peer::raft::Described;
 use crate::server::settings::membership::Server;
 use crate::store::raft::{Generation, Relation, quorum};
@@ -30,7 +31,7 @@ impl<'a> Reply<'a> {
             // a member without `--cluster-size` knows its URLs only from the cluster's state.
             let waiting = described.waiting().map(|member| &member.peer_urls);
             let urls = waiting.unwrap_or(&described.report.urls);
-            if urls.is_empty() || urls.iter().any(|url| server.urls.contains(url)) {
+            if urls.is_empty() || share_address(urls, &server.urls) {
                 Ok(described)
             } else {
                 Err(format!("its name leads to the server {}", urls.join(",")))
