@@ -4,9 +4,10 @@
 //! must get neither their password nor their TLS settings, so they apply together or not at all.
 //! Only `ETCDCTL_ENDPOINTS` always applies, because the default endpoint would be the wrong server.
 
-use super::habits::{NODE, mut_all_args, raw_values, source, value, variable};
+use super::habits::{NODE, has_other_source, mut_all_args, raw_values, source, value, variable};
 use super::without_empty_variable;
 use crate::client::endpoint::ClientArgs;
+use crate::error::UsageError;
 use crate::server::settings::spelling;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command};
@@ -14,15 +15,14 @@ use std::ffi::OsString;
 use std::path::Path;
 
 const ENDPOINTS: &str = "ETCDCTL_ENDPOINTS";
-/// Each of these shows that kvtool has its own settings for a server.
-const OWN_VARIABLES: [&str; 7] = [
+/// Each of these shows that kvtool has its own settings for a server. A user or a password
+/// does not, and needs the TLS settings of the server that it goes to.
+const OWN_VARIABLES: [&str; 5] = [
     "KVTOOL_ENDPOINTS",
     "KVTOOL_CACERT",
     "KVTOOL_CERT",
     "KVTOOL_KEY",
     "KVTOOL_INSECURE_SKIP_TLS_VERIFY",
-    "KVTOOL_USER",
-    "KVTOOL_PASSWORD",
 ];
 /// The arguments that name a source, which may be a server.
 const SOURCES: [&str; 4] = ["source", "operand", "a", "b"];
@@ -65,6 +65,38 @@ pub(super) fn password(matches: &ArgMatches) -> Option<String> {
     variable("ETCDCTL_PASSWORD")
 }
 
+/// Fails if a password would be sent without TLS only because etcdctl's TLS files do not apply. They
+/// would make an endpoint without a scheme use TLS, and it may be another name of their server.
+pub(super) fn check_ignored_tls(matches: &ArgMatches) -> Result<(), UsageError> {
+    let has = |id| source(matches, id).is_some();
+    if !has("user") || has("cacert") || has("cert") {
+        return Ok(());
+    }
+
+    let mut servers = named_servers(matches);
+    // Such a source is a revision or a time of the server at the endpoints.
+    let is_relative =
+        |name: &String| name != "-" && !name.contains(':') && !Path::new(name).exists();
+    if !has_other_source(matches) || source_names(matches).iter().any(is_relative) {
+        servers.extend(raw_values(matches, "endpoints"));
+    }
+
+    let lacks_scheme = |server: &&String| {
+        let scheme = server.trim().split(':').next();
+        !matches!(scheme, Some("" | "http" | "https" | "unix" | "unixs"))
+    };
+    let mut tls_files = ["ETCDCTL_CACERT", "ETCDCTL_CERT"].into_iter();
+    let ignored = tls_files.find(|name| variable(name).is_some());
+    match ignored.zip(servers.iter().find(lacks_scheme)) {
+        Some((name, server)) => Err(UsageError::new(format!(
+            "{name} does not apply to this command, so the password would go to {server} without \
+             TLS: add --etcdctl-env to use etcdctl's variables, or write the endpoint with \
+             https:// or http://"
+        ))),
+        None => Ok(()),
+    }
+}
+
 /// Returns the name of a variable, of kvtool or of etcdctl, that turns a switch on.
 pub(super) fn enabling_variable(switch: &Arg) -> Option<String> {
     let kvtool_name = switch.get_env()?.to_str()?;
@@ -103,9 +135,7 @@ fn named_servers(matches: &ArgMatches) -> Vec<String> {
         servers = raw_values(matches, "endpoints");
     }
 
-    for operand in SOURCES.into_iter().flat_map(|id| raw_values(matches, id)) {
-        // A revision or a time may follow the name.
-        let name = operand.split('@').next().unwrap_or_default();
+    for name in &source_names(matches) {
         let port = address_of(name).rsplit_once(':').map(|(_, port)| port);
         let has_port = port.is_some_and(|port| port.parse::<u16>().is_ok());
         if has_port && !Path::new(name).exists() {
@@ -113,6 +143,14 @@ fn named_servers(matches: &ArgMatches) -> Vec<String> {
         }
     }
     servers
+}
+
+/// Returns the sources on the command line, without the revision or time that may follow each.
+fn source_names(matches: &ArgMatches) -> Vec<String> {
+    let operands = SOURCES.into_iter().flat_map(|id| raw_values(matches, id));
+    operands
+        .map(|operand| operand.split('@').next().unwrap_or_default().to_owned())
+        .collect()
 }
 
 /// Returns an endpoint without its scheme.

@@ -221,15 +221,8 @@ pub(super) fn expand_node(
     Ok(true)
 }
 
-/// Fails if a command is about to use the default endpoint, although a variable that kvtool does not
-/// read seems to choose another server.
-pub(super) fn check_default_endpoint(matches: &ArgMatches) -> Result<(), UsageError> {
-    const UNREAD: [&str; 3] = [
-        "KVTOOL_ENDPOINT",
-        "ETCDCTL_ENDPOINT",
-        "ETCDCTL_DISCOVERY_SRV",
-    ];
-    // With one of these flags, a command may need no endpoint.
+/// Returns whether a command has a flag with which it may need no endpoint.
+pub(super) fn has_other_source(matches: &ArgMatches) -> bool {
     const OTHER_SOURCES: [&str; 8] = [
         "source",
         "operand",
@@ -242,8 +235,19 @@ pub(super) fn check_default_endpoint(matches: &ArgMatches) -> Result<(), UsageEr
     ];
 
     let is_given = |id| source(matches, id).is_some_and(|from| from != ValueSource::DefaultValue);
+    OTHER_SOURCES.into_iter().any(is_given)
+}
+
+/// Fails if a command is about to use the default endpoint, although a variable that kvtool does not
+/// read seems to choose another server.
+pub(super) fn check_default_endpoint(matches: &ArgMatches) -> Result<(), UsageError> {
+    const UNREAD: [&str; 3] = [
+        "KVTOOL_ENDPOINT",
+        "ETCDCTL_ENDPOINT",
+        "ETCDCTL_DISCOVERY_SRV",
+    ];
     let has_default = source(matches, "endpoints") == Some(ValueSource::DefaultValue);
-    if !has_default || OTHER_SOURCES.into_iter().any(is_given) {
+    if !has_default || has_other_source(matches) {
         return Ok(());
     }
 

@@ -207,6 +207,7 @@ fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError>
     }
 
     habits::check_default_endpoint(&matches)?;
+    etcdctl_variables::check_ignored_tls(&matches)?;
     Ok(matches)
 }
 

@@ -119,10 +119,7 @@ async fn etcdctl_variables_are_not_used_for_another_server() {
         inspect(&["--endpoints", address], &[for_other]),
         inspect(&[address], &[for_other]),
         inspect(&["--source", address], &[for_other]),
-        inspect(
-            &[],
-            &[("ETCDCTL_ENDPOINTS", address), ("KVTOOL_PASSWORD", "a")],
-        ),
+        inspect(&["--user=a:b"], &[("KVTOOL_ENDPOINTS", &*url)]),
     ] {
         succeeded(command);
     }
@@ -130,12 +127,35 @@ async fn etcdctl_variables_are_not_used_for_another_server() {
         inspect(&[], &[("ETCDCTL_ENDPOINTS", address)]),
         inspect(&["--endpoints", address], &[]),
         inspect(&["--endpoints", address], &[("ETCDCTL_ENDPOINTS", &*both)]),
+        inspect(
+            &[],
+            &[("ETCDCTL_ENDPOINTS", address), ("KVTOOL_USER", "a:b")],
+        ),
+        inspect(
+            &["--user=a"],
+            &[("ETCDCTL_ENDPOINTS", address), ("KVTOOL_PASSWORD", "b")],
+        ),
         inspect(&["--etcdctl-env"], &[own]),
         inspect(&[address], &[for_other, ("KVTOOL_ETCDCTL_ENV", "1")]),
     ] {
         let (_, _, error) = failed(command);
         assert!(error.contains("missing.pem"), "{error}");
     }
+
+    // With etcdctl's settings, these passwords would have gone over TLS.
+    for command in [
+        inspect(&[], &[own, ("KVTOOL_USER", "a:b")]),
+        inspect(&["--user=a:b", "--endpoints", address], &[for_other]),
+        inspect(&["--user=a:b", address], &[for_other]),
+    ] {
+        let (code, _, error) = failed(command);
+        assert_eq!(code, 2);
+        assert!(error.contains("ETCDCTL_CACERT does not apply"), "{error}");
+    }
+    let file = keyspace.data.path().join("saved.db");
+    let file = file.to_str().unwrap();
+    keyspace.run(&["snapshot", "save", file]);
+    succeeded(inspect(&[file], &[own, ("KVTOOL_USER", "a:b")]));
 }
 
 #[tokio::test(flavor = "multi_thread")]
