@@ -44,15 +44,21 @@ impl Rotations {
 
     /// Returns whether a client from `issuer` may use a name that belongs to `owner`.
     ///
+    /// While any of the owner's CAs is trusted, only those count. So issuing CAs are apart once
+    /// their root has left the file, even if a client's chain still leads through it.
+    ///
     /// If the operators' CA has been replaced, its tenants follow the operators to the new one. That
     /// CA gains nothing by this, because it can issue an operator's certificate.
     pub(super) fn admits(&self, owner: &[CaKey], issuer: &Issuer) -> bool {
-        let follows_operators =
-            owner.contains(&CaKey::OF_OPERATORS) && !self.share_a_ca(owner, &issuer.trusted);
-        if follows_operators {
-            return self.share_a_ca(&issuer.first_trusted, &issuer.keys);
+        let mut trusted = owner.to_vec();
+        trusted.retain(|&key| self.share_a_ca(&[key], &issuer.trusted));
+        if !trusted.is_empty() {
+            return self.share_a_ca(&trusted, &issuer.keys);
         }
-        self.share_a_ca(owner, &issuer.keys)
+
+        let follows_operators = owner.contains(&CaKey::OF_OPERATORS)
+            && self.share_a_ca(&issuer.first_trusted, &issuer.keys);
+        follows_operators || self.share_a_ca(owner, &issuer.keys)
     }
 
     fn share_a_ca(&self, some: &[CaKey], others: &[CaKey]) -> bool {

@@ -1,4 +1,4 @@
-//! The record of the CAs that a tenant belongs to: the trusted ones above its first client's
+//! The record of the CAs that a tenant belongs to: those above its first client's
 //! certificate. A tenant without such a record has no owner yet.
 
 use crate::error::{Error, Result};

@@ -103,7 +103,7 @@ impl Roots {
     }
 
     /// Succeeds if the first certificate of `presented` is trusted itself, or has a valid chain to a
-    /// trusted one through any of the others. Returns the keys at the ends of all such chains.
+    /// trusted one through any of the others. Returns the keys of the CAs in all such chains.
     pub(super) fn verify(
         &self,
         presented: &[Certificate<'_>],
@@ -146,7 +146,7 @@ impl Roots {
             roots: &roots.collect::<Result<Vec<_>, _>>()?,
             intermediates,
             tried: 0,
-            ends: Vec::new(),
+            cas: Vec::new(),
         };
 
         let found = search.extend(&mut vec![leaf]);
@@ -156,7 +156,7 @@ impl Roots {
             let cause = format!("it has more than {ISSUERS_MAX} possible issuers");
             return Err(rejected(leaf, &cause));
         }
-        found.map(|()| search.ends)
+        found.map(|()| search.cas)
     }
 
     /// Adds to `keys` the trusted CAs that have signed their certificates, and those above them.
@@ -173,7 +173,7 @@ impl Roots {
             roots: &[],
             intermediates: &[],
             tried: 0,
-            ends: Vec::new(),
+            cas: Vec::new(),
         };
 
         let mut unvisited = keys.clone();
@@ -207,8 +207,8 @@ struct Search<'a> {
     intermediates: &'a [Certificate<'a>],
     /// The number of issuers tried on all branches.
     tried: usize,
-    /// The keys of the trusted certificates at which valid chains have ended.
-    ends: Vec<CaKey>,
+    /// The keys of the CAs in the valid chains.
+    cas: Vec<CaKey>,
 }
 
 impl<'a> Search<'a> {
@@ -232,7 +232,7 @@ impl<'a> Search<'a> {
             let branch = self.check_issuer(chain, issuer, is_root).and_then(|()| {
                 chain.push(issuer);
                 let found = if is_root {
-                    check_chain(chain, self.role).map(|()| self.add_end(key_of(issuer)))
+                    check_chain(chain, self.role).map(|()| self.add_cas(&chain[1..]))
                 } else {
                     self.extend(chain)
                 };
@@ -246,9 +246,11 @@ impl<'a> Search<'a> {
         result
     }
 
-    fn add_end(&mut self, key: CaKey) {
-        if !self.ends.contains(&key) {
-            self.ends.push(key);
+    fn add_cas(&mut self, issuers: &[&Certificate<'_>]) {
+        for key in issuers.iter().map(|issuer| key_of(issuer)) {
+            if !self.cas.contains(&key) {
+                self.cas.push(key);
+            }
         }
     }
 

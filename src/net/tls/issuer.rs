@@ -4,8 +4,8 @@
 //! not do, because tools such as kubeadm give every CA the same one. Nor would anything that a client's
 //! certificate says about its issuer, because another CA can say the same.
 //!
-//! A root and its issuing CAs are often trusted together, and the issuing CAs come and go. So a
-//! certificate is described by all trusted CAs above it, and not only by the nearest.
+//! The file of trusted CAs may have a root, its issuing CAs or both, and that can change. So a
+//! certificate is described by all CAs that are verified to be above it, in the file or not.
 
 use super::chain::Roots;
 use super::x509::Certificate;
@@ -26,7 +26,7 @@ pub(super) fn key_of(certificate: &Certificate<'_>) -> CaKey {
 /// Where a client's certificate comes from.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Issuer {
-    /// The trusted CAs above the certificate, nearest first.
+    /// The CAs in the certificate's valid chains, and the trusted ones above them, nearest first.
     pub(crate) keys: Vec<CaKey>,
     /// The first of the trusted CAs at that time, and those above it.
     pub(crate) first_trusted: Vec<CaKey>,

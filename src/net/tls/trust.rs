@@ -157,12 +157,12 @@ impl Verifier {
     }
 
     /// Returns the issuer of a client that has been accepted with `chain`. rustls cannot pass that on
-    /// from the handshake, so the chain is verified again if there are several CAs.
+    /// from the handshake, so the chain is verified again if it can have several CAs.
     pub(super) fn issuer_of(&self, chain: &[CertificateDer<'_>]) -> Option<Issuer> {
         let algorithms = &self.provider.signature_verification_algorithms;
         let now = UnixTime::now();
         let first = self.roots.keys().next()?;
-        let keys = if self.roots.keys().all(|key| key == first) {
+        let keys = if chain.len() == 1 && self.roots.keys().all(|key| key == first) {
             vec![first]
         } else {
             let presented = chain.iter().map(|der| chain::parse(der));

@@ -66,6 +66,30 @@ async fn issuing_cas_count_as_one_with_their_trusted_root() {
 }
 
 #[tokio::test]
+async fn tenant_keeps_its_ca_when_root_and_issuing_cas_replace_each_other() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let root = &site.authority;
+    let first = root.intermediate("first");
+    let second = root.intermediate("second");
+    let unrelated = CertificateAuthority::new();
+
+    trust(&site, &[root]);
+    write(&site, "one", &second).await;
+    trust(&site, &[&first, &second]);
+    assert_eq!(read(&site, "one", &second).await, Ok(true));
+    assert_eq!(read(&site, "one", &first).await, DENIED);
+
+    // One tenant is of the operators' CA, and the other is not.
+    write(&site, "two", &first).await;
+    write(&site, "three", &second).await;
+    trust(&site, &[&unrelated, root]);
+    assert_eq!(read(&site, "two", &first).await, Ok(true));
+    assert_eq!(read(&site, "three", &second).await, Ok(true));
+    assert_eq!(read(&site, "three", &first).await, DENIED);
+    assert_eq!(read(&site, "three", &unrelated).await, DENIED);
+}
+
+#[tokio::test]
 async fn only_tenants_of_the_operators_ca_follow_its_replacement() {
     let site = TenantServer::on(vec!["--store=memory".to_owned()]);
     let old = &site.authority;
