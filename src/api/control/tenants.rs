@@ -10,6 +10,7 @@ use crate::mvcc::tenant::catalog::{self, Details, Entry};
 use crate::mvcc::tenant::owner;
 use crate::mvcc::tenant::replace::original_of;
 use crate::mvcc::tenant::suspension::Suspension;
+use crate::net::origin::Origin;
 use crate::pb::kvtool::admin::v1::selection_server::{self, SelectionServer};
 use crate::pb::kvtool::admin::v1::{
     GetSelectionRequest, GetSelectionResponse, ListTenantsRequest, ListTenantsResponse,
@@ -114,6 +115,36 @@ impl Control {
             return Err(Error::InstanceInUse.into());
         }
         Ok(())
+    }
+
+    /// Fails if a restore would take the tenant `name` from its CA, and give it to a `recorded` one
+    /// that the server does not trust. No client could use it afterwards.
+    async fn check_new_owner(
+        &self,
+        origin: &Origin,
+        name: &str,
+        recorded: &[u8],
+    ) -> Result<(), Status> {
+        if recorded.is_empty() || self.tenancy.trusts(origin, recorded) {
+            return Ok(());
+        }
+
+        let store = self.own.store();
+        let present = match catalog::layout(store, name).await {
+            Err(Error::InstanceNotFound) => Vec::new(),
+            layout => catalog::details(store, name, layout?).await?.owner,
+        };
+        let keeps_a_ca = owner::decode(recorded)
+            .iter()
+            .any(|key| present.contains(key));
+        if present.is_empty() || keeps_a_ca {
+            return Ok(());
+        }
+        Err(Status::invalid_argument(
+            "the keys belong to a CA that is not in the server's --trusted-ca-file, so the \
+             tenant's clients would be locked out: to keep the tenant's present CA, restore its \
+             own snapshot file, which is under tenants/ in a directory with all tenants",
+        ))
     }
 
     /// Returns the stored record of how the server selects instances, if there is one.
@@ -284,9 +315,14 @@ impl tenants_server::Tenants for Control {
         &self,
         request: Request<Streaming<RestoreTenantRequest>>,
     ) -> Result<Response<RestoreTenantResponse>, Status> {
+        let origin = request.extensions().get::<Arc<Origin>>().cloned();
         let mut messages = request.into_inner();
         let first = messages.message().await?.unwrap_or_default();
         self.check_tenant(&first.name)?;
+        if let (Some(origin), Some(settings)) = (&origin, &first.settings) {
+            self.check_new_owner(origin, &first.name, &settings.owner)
+                .await?;
+        }
 
         let restore = Restore {
             store: self.own.store().clone(),

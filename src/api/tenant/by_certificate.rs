@@ -12,7 +12,7 @@ use super::grants::{self, GrantsInUse};
 use super::pool::Pool;
 use super::{Access, Rule, Tenancy};
 use crate::error::{Error, Result};
-use crate::mvcc::tenant::owner::CaKey;
+use crate::mvcc::tenant::owner::{self, CaKey};
 use crate::mvcc::tenant::replace;
 use crate::mvcc::{Instance, Options, TenantLimits};
 use crate::net::origin::{HeldInstance, Origin};
@@ -188,6 +188,17 @@ impl Tenancy for CertificateTenancy {
             Ok(origin.binding.bind(instance, held))
         }
         .boxed()
+    }
+
+    fn trusts(&self, origin: &Origin, owner: &[u8]) -> bool {
+        origin.shown.as_ref().is_none_or(|shown| {
+            let any_trusted = Issuer {
+                keys: shown.issuer.trusted.to_vec(),
+                ..shown.issuer.clone()
+            };
+            let owner = owner::decode(owner);
+            self.access.rotations.admits(&owner, &any_trusted)
+        })
     }
 
     fn of_operators(&self) -> Option<Instance> {

@@ -55,6 +55,12 @@ pub trait Tenancy: Send + Sync + 'static {
         ready(instance.and_then(|instance| instance.ok_or(Error::Stopped))).boxed()
     }
 
+    /// Returns whether a tenant with `owner`, the record of its CAs, has one that is trusted on the
+    /// port of `origin`. That is assumed if the port does not verify certificates.
+    fn trusts(&self, _origin: &Origin, _owner: &[u8]) -> bool {
+        true
+    }
+
     /// Returns the operators' instance if the server is shared by tenants. Tenants then cannot see
     /// server-wide metrics.
     fn of_operators(&self) -> Option<Instance> {

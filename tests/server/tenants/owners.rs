@@ -223,6 +223,32 @@ async fn earlier_state_belongs_to_the_ca_that_had_the_name_then() {
 }
 
 #[tokio::test]
+async fn restore_does_not_give_a_tenant_to_an_untrusted_ca() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let production = CertificateAuthority::new();
+    let staging = CertificateAuthority::new();
+    trust(&site, &[&site.authority, &production]);
+    write(&site, "source", &production).await;
+    site.operate(&["snapshot", "save", "all"], 0);
+
+    trust(&site, &[&site.authority, &staging]);
+    write(&site, "one", &staging).await;
+    let restore = ["instance", "restore", "one", "--replace"];
+    let from_directory = [&restore[..], &["--snapshot=all", "--tenant=source"]].concat();
+    let refused = site.operator(&from_directory).output().unwrap();
+    let error = String::from_utf8_lossy(&refused.stderr);
+    assert!(!refused.status.success());
+    assert!(error.contains("--trusted-ca-file"), "{error}");
+    assert_eq!(read(&site, "one", &staging).await, Ok(true));
+
+    site.operate(
+        &[&restore[..], &["--snapshot=all/tenants/source.db"]].concat(),
+        0,
+    );
+    assert_eq!(read(&site, "one", &staging).await, Ok(true));
+}
+
+#[tokio::test]
 async fn stored_manifest_with_owners_is_read() {
     let site = TenantServer::on(vec!["--store=memory".to_owned()]);
     write(&site, "one", &site.authority).await;
@@ -234,12 +260,12 @@ async fn stored_manifest_with_owners_is_read() {
     let restore = [
         "instance",
         "restore",
-        "one",
+        "new",
         "--snapshot=sample",
-        "--replace",
+        "--tenant=one",
     ];
     site.operate(&restore, 0);
-    assert_eq!(read(&site, "one", &site.authority).await, DENIED);
+    assert_eq!(read(&site, "new", &site.authority).await, DENIED);
     let advice = format!("--instances-ca-rotations {}=", "cd".repeat(32));
     assert!(site.server.as_ref().unwrap().wait_for_log(&advice));
 }
