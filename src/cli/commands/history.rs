@@ -3,11 +3,10 @@
 use super::decryption::DecryptionArgs;
 use super::diff::details::Details;
 use super::last_version::{self, Search, Version};
-use super::object_name::NameArgs;
+use super::object_name::{NameArgs, either};
 use super::refusal;
 use super::scope::open_one;
 use crate::client::{Client, ServerKind, is_compacted};
-use crate::mvcc::check::quoted;
 use crate::output::encoding::{Name, printable_key};
 use crate::output::objects::ObjectArgs;
 use crate::output::{OutputArgs, progress};
@@ -97,21 +96,21 @@ pub(crate) async fn run(args: HistoryArgs) -> Result<()> {
     let (location, revision) = args.source.state(args.rev)?;
     let mut decryption = args.decryption.open()?;
     let source = open_one(&location, args.own_keyspace, HashCheck::Verify).await?;
-    let key = args.name.key(&source, &decryption).await?;
+    let keys = args.name.keys(&source, &decryption).await?;
 
     // One more version is needed to tell what the first that is shown has changed.
     let limit = usize::from(args.limit);
+    let Some((key, versions)) = read_first(&source, &keys, revision, limit + 1).await? else {
+        bail!(refusal(&format!(
+            "the history of {location} has no version of {}: check the key, or KIND/NAME and -n",
+            either(&keys)
+        )));
+    };
     let Versions {
         mut all,
         compacted,
         unsearched,
-    } = read(&source, &key, revision, limit + 1).await?;
-    if all.is_empty() {
-        bail!(refusal(&format!(
-            "the history of {location} has no version of {}: check the key, or KIND/NAME and -n",
-            quoted(&key)
-        )));
-    }
+    } = versions;
     for kv in &mut all {
         decryption.apply(kv);
     }
@@ -142,6 +141,30 @@ pub(crate) async fn run(args: HistoryArgs) -> Result<()> {
         previous = current;
     }
     args.output.print(&report, draw)
+}
+
+/// Returns the first of the keys that has versions, with up to `count` of them.
+async fn read_first(
+    source: &Source,
+    mut keys: &[Bytes],
+    revision: Option<i64>,
+    count: usize,
+) -> Result<Option<(Bytes, Versions)>> {
+    // The search for a deleted key can take long, so one that exists goes first.
+    if let [first, second] = keys
+        && source.get(first, None).await?.0.is_none()
+        && source.get(second, None).await?.0.is_some()
+    {
+        keys = &keys[1..];
+    }
+
+    for key in keys {
+        let versions = read(source, key, revision, count).await?;
+        if !versions.all.is_empty() {
+            return Ok(Some((key.clone(), versions)));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns up to `count` versions.

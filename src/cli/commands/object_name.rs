@@ -7,6 +7,7 @@ use crate::error::UsageError;
 use crate::kubernetes::key::{self, DEFAULT_PREFIX};
 use crate::kubernetes::kinds::{DEFINITIONS, DEFINITIONS_PER_PAGE, Kind};
 use crate::kubernetes::{self, Decoded};
+use crate::mvcc::check::quoted;
 use crate::source::{Query, Source, Values};
 use anyhow::{Result, bail};
 use bytes::Bytes;
@@ -28,57 +29,57 @@ pub(super) struct NameArgs {
 }
 
 impl NameArgs {
-    /// Returns the key, such as `/registry/deployments/shop/web` for `deployment/web -n shop`. An
-    /// argument that cannot name an object is the key itself. `source` defines the custom kinds.
-    pub(super) async fn key(&self, source: &Source, decryption: &Decryption) -> Result<Bytes> {
+    /// Returns the keys that the argument may mean. The first of them that has a version is meant.
+    ///
+    /// `deployment/web -n shop` is `/registry/deployments/shop/web`, and `pv/data` is
+    /// `/registry/persistentvolumes/data` or else the key `pv/data`. An argument that cannot name an
+    /// object is the key itself. `source` defines the custom kinds.
+    pub(super) async fn keys(
+        &self,
+        source: &Source,
+        decryption: &Decryption,
+    ) -> Result<Vec<Bytes>> {
         let namespace = self.namespace.as_deref().unwrap_or_default();
         let as_key = Bytes::from(self.object.clone());
         let may_be_key = namespace.is_empty() && !as_key.is_empty();
         let (kind, name) = match self.object.split_once('/') {
-            None | Some((_, "")) if may_be_key => return Ok(as_key),
+            None | Some((_, "")) if may_be_key => return Ok(vec![as_key]),
             None | Some((_, "")) => bail!(UsageError::new(
                 "give the object as KIND/NAME, such as deployment/web"
             )),
-            Some(("", _)) => return Ok(as_key),
+            Some(("", _)) => return Ok(vec![as_key]),
             Some(parts) => parts,
         };
 
-        if may_be_key && self.is_plain_key(source).await? {
-            return Ok(as_key);
+        let mut directories = self.directories(kind, source, decryption).await;
+        if may_be_key {
+            // A user who may not read the definitions has no custom resources.
+            directories = unless_denied(directories).map(Option::unwrap_or_default);
         }
-
-        let directories = self.directories(kind, source, decryption).await?;
-        let problem = match &Vec::from_iter(directories)[..] {
-            [directory] => return Ok(self.key_in(directory, namespace, name)),
-            [] => format!(
+        let object = match &Vec::from_iter(directories?)[..] {
+            [directory] => self.key_in(directory, namespace, name),
+            [] if may_be_key => return Ok(vec![as_key]),
+            [] => bail!(UsageError::new(format!(
                 "the cluster has no kind {kind:?}: check its spelling, restore its definition \
                  (crd/PLURAL.GROUP) first, or give the object's key"
-            ),
-            several => format!("{kind:?} may mean any of {several:?}: give KIND.GROUP/NAME"),
+            ))),
+            several => bail!(UsageError::new(format!(
+                "{kind:?} may mean any of {several:?}: give KIND.GROUP/NAME"
+            ))),
         };
-        bail!(UsageError::new(problem))
+
+        if !may_be_key || !may_read(source, &as_key).await? {
+            Ok(vec![object])
+        } else if may_read(source, &object).await? {
+            Ok(vec![object, as_key])
+        } else {
+            Ok(vec![as_key])
+        }
     }
 
     fn key_in(&self, directory: &str, namespace: &str, name: &str) -> Bytes {
         let prefix = self.etcd_prefix.trim_end_matches('/');
         key::of_object(prefix, directory, namespace, name).into()
-    }
-
-    /// Returns whether an argument such as `jobs/42` is a key, although it looks like KIND/NAME. It is
-    /// if that key exists, or if the user may read it and the source has no Kubernetes.
-    async fn is_plain_key(&self, source: &Source) -> Result<bool> {
-        let read = source.get(self.object.as_bytes(), None).await;
-        let Some((found, _)) = unless_denied(read)? else {
-            return Ok(false);
-        };
-        Ok(found.is_some() || !self.has_kubernetes(source).await?)
-    }
-
-    async fn has_kubernetes(&self, source: &Source) -> Result<bool> {
-        // Every kube-apiserver creates this namespace.
-        let key = self.key_in("namespaces", "", "kube-system");
-        let found = unless_denied(source.get(&key, None).await)?.and_then(|(found, _)| found);
-        Ok(found.is_some_and(|kv| kubernetes::decode(&kv.value).is_some()))
     }
 
     /// Returns the directory of each kind that has this name. Built-in kinds take precedence.
@@ -110,4 +111,13 @@ impl NameArgs {
         }
         Ok(directories)
     }
+}
+
+async fn may_read(source: &Source, key: &[u8]) -> Result<bool> {
+    Ok(unless_denied(source.get(key, None).await)?.is_some())
+}
+
+/// Names the result of [`NameArgs::keys`] in a message.
+pub(super) fn either(keys: &[Bytes]) -> String {
+    Vec::from_iter(keys.iter().map(|key| quoted(key))).join(" or ")
 }

@@ -206,11 +206,11 @@ async fn a_key_that_begins_like_a_kind_is_taken_as_it_is() {
         assert_eq!(keyspace.json(&["history", KEY, "-o=json"])["key"], KEY);
         keyspace.run(&["revert", KEY, &good]);
         assert_eq!(value(keyspace, KEY), "good");
-    }
 
-    plain.delete(KEY).await;
-    plain.run(&["undelete", KEY]);
-    assert_eq!(value(&plain, KEY), "good");
+        keyspace.delete(KEY).await;
+        keyspace.run(&["undelete", KEY]);
+        assert_eq!(value(keyspace, KEY), "good");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -80,7 +80,8 @@ async fn the_version_before_the_deletion_comes_back() {
         assert_eq!(report["revision"], revision);
         assert_eq!(keyspace.json(&["dump", KEY])["value"], wanted);
         assert!(keyspace.fail(&undelete(&["--force"])).2.contains("exists"));
-        assert_eq!(keyspace.fail(&["undelete", "servise/web"]).0, 2);
+        assert_eq!(keyspace.fail(&["undelete", "servise/web", "-n=shop"]).0, 2);
+        assert_eq!(keyspace.fail(&["undelete", "servise/web"]).0, 4);
     }
 }
 
@@ -364,4 +365,32 @@ async fn what_does_not_return_with_an_object_is_named() {
         paste(&keyspace, said.split('`').nth(1).unwrap());
     }
     keyspace.run(&["diff", &snapshot]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_name_means_the_object_if_that_has_a_version_and_else_the_key() {
+    const KEY: &str = "/registry/clusterroles/reader";
+    const NAME: &str = "clusterrole/reader";
+    for program in programs("undelete without kube-system") {
+        let mut keyspace = Keyspace::new(&program).await;
+        let restored = |keyspace: &Keyspace, flags: &[&str]| {
+            let args = [&["undelete", NAME, "--dry-run", "-o=json"], flags].concat();
+            keyspace.json(&args)["key"].clone()
+        };
+        keyspace.put(NAME, "plain").await;
+        keyspace.delete(NAME).await;
+        assert_eq!(restored(&keyspace, &[]), NAME);
+
+        keyspace.put(KEY, object("ClusterRole", json!({}))).await;
+        let snapshot = path_in(&keyspace.data, "backup.db");
+        keyspace.run(&["snapshot", "save", &snapshot]);
+        keyspace.delete(KEY).await;
+        assert_eq!(keyspace.json(&["history", NAME, "-o=json"])["key"], KEY);
+        assert_eq!(restored(&keyspace, &[]), KEY);
+
+        let revision = keyspace.put(NAME, "plain").await;
+        keyspace.compact(revision).await;
+        assert_eq!(restored(&keyspace, &["--snapshot", &snapshot]), KEY);
+        assert!(keyspace.fail(&["undelete", NAME]).2.contains("exists"));
+    }
 }

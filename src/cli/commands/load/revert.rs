@@ -7,7 +7,7 @@ use super::writer::{Existing, TargetArgs, Writer, put};
 use super::{hazards, readability, survival};
 use crate::cli::commands::decryption::{Decryption, DecryptionArgs};
 use crate::cli::commands::diff::details::Details;
-use crate::cli::commands::object_name::NameArgs;
+use crate::cli::commands::object_name::{NameArgs, either};
 use crate::cli::commands::refusal;
 use crate::cli::commands::scope::open_one;
 use crate::client::{ServerKind, kine};
@@ -117,17 +117,12 @@ pub(crate) async fn run(mut args: RevertArgs, connection: Vec<String>) -> Result
         Writer::for_one_key(&client, args.target, Existing::Overwrite, args.dry_run).await?;
     let server = Location::Server(Box::new(client));
     let server = Source::open(&server, HashCheck::Verify).await?;
-    let key = args.name.key(&server, &decryption).await?;
-    let shown = quoted(&key);
+    let keys = args.name.keys(&server, &decryption).await?;
 
     let source = open_one(&location, args.target.own_keyspace, HashCheck::Verify).await?;
-    let read = source.get(&key, revision).await;
-    let (earlier, revision) = read.with_context(|| format!("cannot read {shown} in {location}"))?;
-    let Some(earlier) = earlier else {
-        bail!(refusal(&format!(
-            "{location} has no {shown} at revision {revision}: check the name, -n and the revision"
-        )));
-    };
+    let (earlier, revision) = read_earlier(&source, &location, &keys, revision).await?;
+    let key = earlier.key.clone();
+    let shown = quoted(&key);
     let Some(current) = writer.read_once(&key, 0).await? else {
         bail!(refusal(&format!(
             "{shown} is deleted: use `kvtool undelete`"
@@ -173,6 +168,27 @@ pub(crate) async fn run(mut args: RevertArgs, connection: Vec<String>) -> Result
         details: Details::new(Some(&old), Some(&new), Some(args.objects)),
     };
     outcome.and(args.output.print(&report, draw))
+}
+
+/// Returns the first of the keys that the source has, and the revision at which it was read.
+async fn read_earlier(
+    source: &Source,
+    location: &Location,
+    keys: &[Bytes],
+    revision: Option<i64>,
+) -> Result<(KeyValue, i64)> {
+    let shown = either(keys);
+    let mut read_at = 0;
+    for key in keys {
+        let read = source.get(key, revision).await;
+        match read.with_context(|| format!("cannot read {shown} in {location}"))? {
+            (Some(earlier), at) => return Ok((earlier, at)),
+            (None, at) => read_at = at,
+        }
+    }
+    bail!(refusal(&format!(
+        "{location} has no {shown} at revision {read_at}: check the name, -n and the revision"
+    )))
 }
 
 impl Reversal<'_> {

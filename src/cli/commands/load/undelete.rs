@@ -6,7 +6,7 @@ use super::writer::{Existing, TargetArgs, Writer};
 use super::{advice, hazards, left_out, readability, survival};
 use crate::cli::commands::decryption::{Decryption, DecryptionArgs};
 use crate::cli::commands::last_version::{self, Version};
-use crate::cli::commands::object_name::NameArgs;
+use crate::cli::commands::object_name::{NameArgs, either};
 use crate::cli::commands::refusal;
 use crate::cli::commands::scope::open_one;
 use crate::cli::habits;
@@ -88,14 +88,24 @@ pub(crate) async fn run(
     let mut decryption = args.decryption.open_for_writing()?;
     let writer = Writer::for_one_key(&client, args.target, Existing::Refuse, args.dry_run).await?;
     let server = Source::open(&Location::Server(Box::new(client)), HashCheck::Verify).await?;
-    let key = args.name.key(&server, &decryption).await?;
+    let keys = args.name.keys(&server, &decryption).await?;
 
     let mut cluster = Cluster::new(&writer, decryption.clone(), &args.name.etcd_prefix);
-    refuse_existing(&key, &cluster).await?;
+    // Opening the source may take a long download, which an existing object does not need.
+    refuse_existing(&keys[0], &cluster).await?;
+    let source = open_one(&location, args.target.own_keyspace, HashCheck::Verify).await?;
+    let Some(version) = find_version(&source, &keys, revision, &cluster, &mut decryption).await?
+    else {
+        bail!(refusal(&format!(
+            "the history of {location} has no version of {} from before its deletion: check the \
+             key, or KIND/NAME and -n; restore the definition of a custom kind first; if the \
+             history was compacted, give an older --snapshot, or --backup with --at",
+            either(&keys)
+        )));
+    };
+    let key = version.kv.key.clone();
     cluster.adopt_prefix_of(&key).await?;
 
-    let source = open_one(&location, args.target.own_keyspace, HashCheck::Verify).await?;
-    let version = find_version(&source, &location, &key, revision, &mut decryption).await?;
     let reload = Reload {
         source_flags: match source {
             // The user has to add the flags of another cluster, which may include a password.
@@ -150,28 +160,27 @@ async fn refuse_existing(key: &Bytes, cluster: &Cluster<'_>) -> Result<()> {
     bail!(refusal(&message))
 }
 
-/// Returns the newest version up to `revision` whose deletion is not known to have begun.
+/// Returns the newest version up to `revision` whose deletion is not known to have begun, of the first
+/// key that has one. Fails if it reaches a key that the cluster has.
 async fn find_version(
     source: &Source,
-    location: &Location,
-    key: &Bytes,
+    keys: &[Bytes],
     revision: Option<i64>,
+    cluster: &Cluster<'_>,
     decryption: &mut Decryption,
-) -> Result<Version> {
-    let is_intact = |kv: &KeyValue| {
+) -> Result<Option<Version>> {
+    let mut is_intact = |kv: &KeyValue| {
         let mut plain = kv.clone();
         decryption.apply(&mut plain);
         !Object::of(&plain.value).is_some_and(|object| object.is_terminating)
     };
-    let Some(version) = last_version::find(source, key, revision, is_intact).await? else {
-        let shown = quoted(key);
-        bail!(refusal(&format!(
-            "the history of {location} has no version of {shown} from before its deletion: check \
-             the key, or KIND/NAME and -n; if the history was compacted, give an older \
-             --snapshot, or --backup with --at"
-        )));
-    };
-    Ok(version)
+    for key in keys {
+        refuse_existing(key, cluster).await?;
+        if let Some(version) = last_version::find(source, key, revision, &mut is_intact).await? {
+            return Ok(Some(version));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns the reasons why the restored object may not be what the user wants:
