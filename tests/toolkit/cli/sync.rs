@@ -282,3 +282,23 @@ async fn a_dump_that_a_limit_has_cut_is_loaded_but_not_synced() {
         assert_eq!(keyspace.map(), all);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sync_from_another_cluster_may_take_back_the_leases_that_it_has_granted() {
+    let mut source = Keyspace::new(&Program::Kvtool).await;
+    let target = Keyspace::new(&Program::Kvtool).await;
+    let sync = |source: &Keyspace| {
+        let dump = target.input(&source.run(&["dump"]));
+        target.json(&["load", &dump, "--sync=/app/", "--yes", "-o=json"])
+    };
+    source.put_leased("/app/gone", "1", 7).await;
+    source.put_leased("/app/kept", "1", 7).await;
+    sync(&source);
+    assert!(target.json(&["dump", "/app/gone"])["lease"].is_string());
+    assert_eq!(sync(&source)["unchanged"], 2);
+
+    source.delete("/app/gone").await;
+    source.put("/app/kept", "2").await;
+    sync(&source);
+    assert_eq!(target.map(), json!({"/app/kept": "2"}));
+}

@@ -5,6 +5,9 @@
 //! and die with those keys, and a holder who may not write the key could no longer use the lease. So
 //! only a key that has had a *shared* lease on this server gets it again. The others get a
 //! *substitute* with the same TTL, whose ID a repeated load finds again.
+//!
+//! `--sync` also substitutes a lease that the server lacks, so that the next sync can tell it from a
+//! client's lease.
 
 use super::input::Entry;
 use super::rewrite::Rewrite;
@@ -79,9 +82,14 @@ impl Dumped {
     }
 
     /// Looks the leases up on the server. Fails if one cannot be granted there.
-    pub(super) async fn plan(&self, writer: &Writer, rewrites: &[Rewrite]) -> Result<Leases> {
+    pub(super) async fn plan(
+        &self,
+        writer: &Writer,
+        rewrites: &[Rewrite],
+        is_sync: bool,
+    ) -> Result<Leases> {
         let plans = self.leases.iter().map(|(id, dumped)| async move {
-            let planned = self.plan_lease(*id, dumped, writer).await?;
+            let planned = self.plan_lease(*id, dumped, writer, is_sync).await?;
             anyhow::Ok((*id, planned))
         });
         let mut plans = stream::iter(plans).buffered(LEASES_AT_ONCE);
@@ -96,7 +104,13 @@ impl Dumped {
         Ok(leases)
     }
 
-    async fn plan_lease(&self, id: i64, dumped: &DumpedLease, writer: &Writer) -> Result<Planned> {
+    async fn plan_lease(
+        &self,
+        id: i64,
+        dumped: &DumpedLease,
+        writer: &Writer,
+        is_sync: bool,
+    ) -> Result<Planned> {
         let line = dumped.line;
         if writer.is_service() {
             bail!(refusal(&format!(
@@ -118,14 +132,17 @@ impl Dumped {
         };
 
         // An interrupted load leaves a lease that has the dump's TTL, and only keys of the dump.
-        let is_shared = existing.is_some_and(|lease| {
+        let needs_substitute = existing.map_or(is_sync, |lease| {
             let is_dumped = |key: &[u8]| self.keys.contains(&self.hash(id, key));
             let has_only_dumped_keys = lease
                 .keys
                 .is_some_and(|keys| keys.iter().all(|key| is_dumped(key)));
             dumped.has_renamed_key || lease.ttl != ttl || !has_only_dumped_keys
         });
-        Ok(Planned { ttl, is_shared })
+        Ok(Planned {
+            ttl,
+            needs_substitute,
+        })
     }
 }
 
@@ -139,8 +156,8 @@ pub(super) struct Leases {
 
 struct Planned {
     ttl: i64,
-    /// Whether the server has the lease for other keys than those of the load.
-    is_shared: bool,
+    /// Whether only the keys that have had the lease on this server may get it.
+    needs_substitute: bool,
 }
 
 impl Leases {
@@ -153,7 +170,7 @@ impl Leases {
         entry.lease_ttl = Some(planned.ttl);
         if writer.known_kind == Some(ServerKind::Kine) {
             entry.lease = planned.ttl;
-        } else if planned.is_shared && !had_lease(entry, writer).await? {
+        } else if planned.needs_substitute && !had_lease(entry, writer).await? {
             entry.lease = self.substitute(entry.lease);
             entry.has_substitute = true;
         }

@@ -84,7 +84,8 @@ const STAGE_PAUSE: Duration = Duration::from_secs(2);
 ///
 /// Keys and values are written exactly, under new revisions. Leases keep their IDs and start with
 /// their full TTL. If the server uses such an ID for other keys, as when you copy a prefix, a key that
-/// never had that lease there gets a new one with the same TTL.
+/// never had that lease there gets a new one with the same TTL. With --sync, it also does if the
+/// server lacks the lease.
 ///
 /// A key that already has the same value and lease is left alone, so the same command finishes an
 /// interrupted load. By default, a key that differs stops the load with exit code 4. Keys written
@@ -221,7 +222,8 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
             anyhow::Ok((file, rules, leases, index))
         });
         let (file, rules, leases, index) = preview.await??;
-        writer.leases = leases.plan(&writer, &rules.rewrites).await?;
+        let is_sync = args.sync.sync_prefix.is_some();
+        writer.leases = leases.plan(&writer, &rules.rewrites, is_sync).await?;
         let mut plan = plan_deletes(&args, index, &writer, &decryption).await?;
         writer.compared = plan.compared.take();
         anyhow::Ok((file, rules, plan))
@@ -528,8 +530,7 @@ fn draw(counts: &Counts, sync: &SyncArgs) -> String {
     }
     if counts.new_lease > 0 {
         let keys = counts.new_lease;
-        text +=
-            &format!("\nkeys with a new lease, because the server has theirs for others: {keys}");
+        text += &format!("\nkeys with a new lease, which no client renews: {keys}");
     }
     if counts.dry_run {
         text += "\ndry run: nothing was written";
