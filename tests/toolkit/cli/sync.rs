@@ -259,6 +259,7 @@ async fn a_sync_that_has_created_most_of_the_keys_can_be_undone() {
     keyspace.put("/app/old", "1").await;
     let input = keyspace.input("/app/a: 1\n/app/b: 1\n/app/c: 1");
     let report = keyspace.run(&["load", &input, "--sync=/app/", "--yes"]);
+    keyspace.put("/app/later", "1").await;
 
     let (_, undo) = report.split_once("compaction: ").unwrap();
     super::undelete::paste(&keyspace, &format!("{} --yes", undo.trim()));

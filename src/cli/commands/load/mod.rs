@@ -61,7 +61,7 @@ use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use sync::{Plan, Planner, SyncArgs};
+use sync::{DELETES_MAX, Plan, Planner, SyncArgs};
 use tokio::sync::mpsc;
 use writer::{Counts, Existing, TargetArgs, Writer};
 
@@ -318,7 +318,10 @@ fn way_back(
         &flags,
         &format!("--prefix={prefix} --rev={revision}"),
     );
-    let sync = format!("--sync={prefix} --max-deletes={}", counts.created);
+    // The default limit is the number of keys from before. The created ones must not use it up.
+    let keys_before = counts.unchanged + counts.overwritten + counts.deleted;
+    let deletes_max = (keys_before + counts.created).min(DELETES_MAX.cast_unsigned());
+    let sync = format!("--sync={prefix} --max-deletes={deletes_max}");
     let load = advice::command("load", &flags, &sync);
     Some(format!(
         "\nto undo this before the next compaction: {dump} | {load}"

@@ -29,7 +29,7 @@ use std::collections::{HashMap, HashSet};
 use std::io::{self, Write};
 
 /// The highest value of `--max-deletes`. Each key takes about 100 bytes of memory besides its name.
-const DELETES_MAX: i64 = 10_000_000;
+pub(super) const DELETES_MAX: i64 = 10_000_000;
 const REDACTED: ObjectArgs = ObjectArgs {
     show_secrets: false,
     show_managed_fields: false,
