@@ -216,6 +216,27 @@ async fn a_child_with_a_process_group_of_its_own_is_stopped_too() {
     }
 }
 
+#[cfg(target_os = "linux")]
+#[tokio::test(flavor = "multi_thread")]
+async fn the_end_of_an_outer_lock_stops_the_command_of_an_inner_one() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    // A guard in the outer session might still win the race with its SIGKILL. So the command also
+    // counts the processes in that session, which the inner kvtool leads.
+    let script = format!(
+        r#"exec {} lock inner --endpoints {} -- sh -c '
+            cut -d " " -f 6 /proc/[0-9]*/stat 2>/dev/null | grep -cx $PPID
+            timeout 200 sh -c "echo started; sleep 30; echo survived"; true'"#,
+        crate::support::KVTOOL,
+        keyspace.server.endpoint()
+    );
+    let mut holder = Running::start(lock(&keyspace, &script));
+    let in_outer_session = holder.line();
+    holder.line();
+    holder.signal("KILL");
+    assert_eq!(holder.finish().1, "");
+    assert_eq!(in_outer_session, "1");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_changed_password_is_named_as_the_cause_of_a_lost_lock() {
     let mut keyspace = Keyspace::with_cheap_passwords(&Program::Kvtool).await;

@@ -37,8 +37,8 @@ impl Guard {
         let mut shell = Command::new("/bin/sh");
         shell.arg("-c").arg(script).stdin(Stdio::piped());
         shell.stdout(Stdio::null()).stderr(Stdio::null());
-        // In a group of its own, it survives a SIGKILL for kvtool's group.
-        shell.process_group(0).spawn().map(Self)
+        // It must survive a SIGKILL for kvtool's group, or for its session, as from an outer lock.
+        spawn_in_new_session(shell).map(Self)
     }
 
     async fn watch(&mut self, session: Session) -> io::Result<()> {
@@ -61,10 +61,8 @@ pub(super) struct Job {
 }
 
 impl Job {
-    pub(super) async fn start(mut command: Command, guard: Guard) -> io::Result<Self> {
-        // SAFETY: The closure makes one system call, and neither allocates nor takes a lock.
-        unsafe { command.pre_exec(|| setsid().map(drop).map_err(io::Error::from)) };
-        let child = command.spawn()?;
+    pub(super) async fn start(command: Command, guard: Guard) -> io::Result<Self> {
+        let child = spawn_in_new_session(command)?;
         let leader = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
         let session = Session(leader.ok_or_else(|| io::Error::other("it has no process ID"))?);
 
@@ -123,4 +121,10 @@ impl Job {
             self.session.send(Signal::KILL);
         }
     }
+}
+
+fn spawn_in_new_session(mut command: Command) -> io::Result<Child> {
+    // SAFETY: The closure makes one system call, and neither allocates nor takes a lock.
+    unsafe { command.pre_exec(|| setsid().map(drop).map_err(io::Error::from)) };
+    command.spawn()
 }
