@@ -59,6 +59,11 @@ const AUTH_REVISION: &[u8] = b"authRevision";
 const SCHEDULED_COMPACTION: &[u8] = b"scheduledCompactRev";
 const FINISHED_COMPACTION: &[u8] = b"finishedCompactRev";
 
+/// Returns whether the value of this key in the `meta` bucket is the revision of a compaction.
+pub(crate) fn is_compaction(key: &[u8]) -> bool {
+    key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION
+}
+
 /// A lease, as etcd stores it.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct StoredLease {

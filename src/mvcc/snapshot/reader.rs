@@ -4,7 +4,7 @@
 //! keys. Values stay in the file.
 
 use super::restore::revision;
-use super::{FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, bucket, corrupt_file};
+use super::{StoredLease, bucket, corrupt_file, is_compaction};
 use crate::bolt::{BoltError, Database};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{KeyRange, Revision};
@@ -71,7 +71,7 @@ impl SnapshotReader {
 
         let mut compacted = 0;
         meta.walk::<Error>(|key, value, _| {
-            if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
+            if is_compaction(key) {
                 let (at, _) = revision(value).ok_or(corrupt_file("invalid compaction revision"))?;
                 compacted = at.main.max(compacted);
             }

@@ -291,7 +291,7 @@ async fn compacted_revision(database: &Arc<Database>) -> Result<i64> {
     let mut compacted = -1;
     let mut meta = read(database, bucket::META);
     while let Some((key, value)) = meta.next().await? {
-        if key == SCHEDULED_COMPACTION || key == FINISHED_COMPACTION {
+        if is_compaction(&key) {
             let (at, _) = revision(&value).ok_or(corrupt_file("invalid compaction revision"))?;
             compacted = compacted.max(at.main);
         }

@@ -1,7 +1,7 @@
 //! Tests of `kvtool compact`, by revision and by age.
 
-use super::{Keyspace, command, failed, programs, succeeded};
-use crate::support::server::Program;
+use super::{Keyspace, command, failed, path_in, programs, succeeded};
+use crate::support::server::{Etcd, Program};
 use kvtool::pb::etcdserverpb::RangeRequest;
 use kvtool::pb::etcdserverpb::kv_client::KvClient;
 use kvtool::pb::etcdserverpb::{
@@ -287,4 +287,23 @@ async fn dry_run_counts_large_values_that_follow_small_ones() {
 
     let report = keyspace.json(&["compact", "--dry-run", "-ojson", "--keep-last=0"]);
     assert_eq!(report["estimate"]["freed_percent"], 50.0, "{report}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_snapshot_keeps_its_revision_when_the_last_deletion_is_compacted() {
+    // Unlike later versions, Debian's etcd 3.4 removes a deletion at the compacted revision.
+    let installed = Etcd::at("/usr/bin/etcd".as_ref()).map(Program::Etcd);
+    for program in installed.into_iter().chain([Program::Kvtool]) {
+        let mut keyspace = Keyspace::new(&program).await;
+        keyspace.put("kept", "").await;
+        let deleted = keyspace.put("deleted", "").await + 1;
+        keyspace.delete("deleted").await;
+        keyspace.compact(deleted).await;
+
+        let file = path_in(&keyspace.data, "backup.db");
+        keyspace.run(&["snapshot", "save", &file]);
+        let status = succeeded(super::kvtool(&["snapshot", "status", &file, "-o=json"]));
+        let status: Value = serde_json::from_str(&status).unwrap();
+        assert_eq!(status["revision"], deleted);
+    }
 }

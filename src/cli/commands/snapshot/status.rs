@@ -5,6 +5,7 @@ use super::{etcd_quota, note_quota};
 use crate::bolt::BoltError;
 use crate::copy::upstream::snapshot::{corrupt, has_odd_end, open};
 use crate::error::{Error, UsageError};
+use crate::mvcc::snapshot::is_compaction;
 use crate::output::OutputArgs;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::local::ETCD_DATABASE;
@@ -69,8 +70,8 @@ pub(super) fn status(args: &StatusArgs) -> Result<()> {
         version: String::new(),
     };
 
-    // The bucket `key` is the history, sorted by revision. So its last record has the snapshot's
-    // revision, and replaying its puts and deletions leaves the live keys.
+    // The bucket `key` is the history, sorted by revision, so replaying it leaves the live keys. Its
+    // last record has the snapshot's revision, unless a compaction has removed a later deletion.
     let mut live = HashSet::new();
     for name in database.buckets().map_err(Error::from)? {
         status.hash = crc32c::crc32c_append(status.hash, name.as_bytes());
@@ -84,9 +85,11 @@ pub(super) fn status(args: &StatusArgs) -> Result<()> {
             if name == "meta" && key == b"storageVersion" {
                 status.version = String::from_utf8_lossy(value).into_owned();
             }
+            if name == "meta" && is_compaction(key) {
+                status.revision = status.revision.max(main_revision(value)?);
+            }
             if name == "key" {
-                let main = key.first_chunk().ok_or(BoltError::Damaged("a revision"))?;
-                status.revision = i64::from_be_bytes(*main);
+                status.revision = status.revision.max(main_revision(key)?);
 
                 let stored = KeyValue::decode(value);
                 let stored = stored.map_err(|_| BoltError::Damaged("a key and its value"))?;
@@ -130,4 +133,11 @@ pub(super) fn status(args: &StatusArgs) -> Result<()> {
         ));
     }
     printed
+}
+
+fn main_revision(encoded: &[u8]) -> Result<i64, BoltError> {
+    let main = encoded
+        .first_chunk()
+        .ok_or(BoltError::Damaged("a revision"))?;
+    Ok(i64::from_be_bytes(*main))
 }
