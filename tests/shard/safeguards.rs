@@ -172,6 +172,7 @@ async fn cluster_with_other_keys_becomes_a_master_only_on_request() {
     let flags = ["--shard-group=a", "--shard-master", &plane.0];
     let mut node = Server::start(&Program::Kvtool, disk.path(), &flags);
     assert!(node.wait_for_log("it has other keys"), "{}", node.log());
+    assert!(node.log().contains("cannot join"), "{}", node.log());
     assert_eq!(value(), b"own\n");
 
     plane.done(&["join", "a", &node.endpoint()]);

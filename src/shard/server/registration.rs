@@ -5,6 +5,7 @@ use crate::shard::remote::Remote;
 use crate::shard::{Error, Operator};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
+use tonic::Code;
 
 /// The longest delay between a node's attempts to register.
 const REGISTER_DELAY_MS: u64 = 1000;
@@ -14,6 +15,11 @@ const CONFIRMATIONS: usize = 3;
 /// How often a node warns that it cannot register.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Returns whether waiting alone does not end an error, as it does while a master starts.
+fn needs_operator(error: &Error) -> bool {
+    matches!(error, Error::Keyspace { error, .. } if error.code() == Code::FailedPrecondition)
+}
+
 /// Adds this server to the configuration. A node does this only at startup.
 pub(super) async fn register(
     operator: Operator<Remote>,
@@ -22,6 +28,7 @@ pub(super) async fn register(
 ) {
     let mut confirmed = 0;
     let mut warned_at = Instant::now();
+    let mut was_refused = false;
     while confirmed < CONFIRMATIONS {
         let members = instance.members(false).await.unwrap_or_default();
         let urls = members
@@ -49,6 +56,10 @@ pub(super) async fn register(
             Err(error) if error.is_copy() => {
                 tracing::error!(%error, "this server does not register with the shard master");
                 return;
+            }
+            Err(error) if !was_refused && needs_operator(&error) => {
+                tracing::warn!(%error, "this server cannot join the sharded service");
+                was_refused = true;
             }
             Err(error) if warned_at.elapsed() > WARNING_INTERVAL => {
                 tracing::warn!(%error, "cannot register with the shard master; retrying");
