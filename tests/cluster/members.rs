@@ -522,7 +522,7 @@ fn member_that_was_restored_alone_serves_unless_a_listed_one_does() {
     assert!(save.arg(&snapshot).output().unwrap().status.success());
 
     let cluster = RaftCluster::new(3, &[]);
-    let [_first, mut second] = [(0, true), (1, false)].map(|(number, serves)| {
+    let [first, mut second] = [(0, true), (1, false)].map(|(number, serves)| {
         let mut restore = support::kvtool();
         restore.args(["snapshot", "restore"]).arg(&snapshot);
         restore.arg("--data-dir").arg(cluster.directory(number));
@@ -537,6 +537,17 @@ fn member_that_was_restored_alone_serves_unless_a_listed_one_does() {
 
     assert_eq!(second.wait_exit().code(), Some(2));
     assert_eq!(second.logged("restore it on each"), 1);
+
+    // It does not take over while the other one is down, until it has started without the list.
+    drop(first);
+    let alone = format!("m1={}", cluster.peer_url(1));
+    let all = cluster.initial_cluster();
+    let address = cluster.endpoint(1).replace("http://", "");
+    for (list, serves) in [(&all, false), (&alone, true), (&all, true)] {
+        let server = Server::run(cluster.command_for(1, list), address.parse().unwrap());
+        let is_ready = server.wait_for_log("ready to serve client requests");
+        assert_eq!(is_ready, serves, "{}", server.log());
+    }
 }
 
 #[test]

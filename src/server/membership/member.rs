@@ -167,13 +167,14 @@ pub(super) async fn start(
 /// Fails if `--initial-cluster` lists several members, but this one has never had a peer. Each of the
 /// listed servers may then be a cluster of its own. A member whose peers were removed, by a command or
 /// by force, may keep its old list. So may a restored one, unless a listed server is in another
-/// working cluster.
+/// working cluster, or was so at the previous start (`was_refused`).
 ///
 /// The member must have applied its log, because the peers may have been added just before a crash.
 pub(in crate::server) async fn check_not_alone(
     config: &ClusterConfig,
     raft: &Raft,
     is_restored: bool,
+    was_refused: bool,
 ) -> Result<(), UsageError> {
     let cluster = raft.members().borrow().clone();
     let was_always_alone = cluster.members.keys().eq([&raft.id()]) && cluster.removed.is_empty();
@@ -190,13 +191,20 @@ pub(in crate::server) async fn check_not_alone(
         )));
     }
 
-    let Some(url) = find_other_cluster(config, cluster.cluster_id, raft.id()).await else {
-        return Ok(());
+    let conflict = match find_other_cluster(config, cluster.cluster_id, raft.id()).await {
+        Some(url) => format!("{url} in --initial-cluster is in another cluster that has a leader"),
+        None if was_refused => {
+            "an earlier start found another cluster in --initial-cluster".to_owned()
+        }
+        None => return Ok(()),
     };
     let advice = Advice::new(format!(
-        "the data directory was restored as a single-member cluster, but {url} in \
-         --initial-cluster is in another cluster that has a leader"
+        "the data directory was restored as a single-member cluster, but {conflict}"
     ))
+    .note(
+        "To keep this member's data, with any writes since the restore, stop the other cluster for \
+         good, and start once without --initial-cluster",
+    )
     .note(
         "To serve the snapshot on all members, stop them, move their data directories aside, and \
          restore it on each with --initial-cluster",

@@ -7,7 +7,7 @@ use crate::error::{Error, UsageError};
 use crate::mvcc::Instance;
 use crate::server::membership::member::check_not_alone;
 use crate::server::phase::Phase;
-use crate::server::takeover::restore_id;
+use crate::server::takeover::{restore_id, set_refused, was_refused};
 use crate::server::tenancy_record;
 use crate::store::StoreError;
 use anyhow::{Context, Result};
@@ -210,7 +210,12 @@ impl Serving<'_> {
             && self.server.manager.is_none()
         {
             let is_restored = restore_id(raft.path())?.is_some();
-            match check_not_alone(cluster, raft, is_restored).await {
+            let checked =
+                check_not_alone(cluster, raft, is_restored, was_refused(raft.path())).await;
+            // The refusal must last, or this member would take over when the other one restarts.
+            let is_refused = is_restored && checked.is_err() && !self.settings.is_named_etcd;
+            set_refused(raft.path(), is_refused)?;
+            match checked {
                 Err(problem) if self.settings.is_named_etcd => {
                     tracing::warn!(%problem, "ignoring --initial-cluster, as etcd does");
                 }

@@ -29,7 +29,9 @@ mod verify;
 mod volume;
 pub(crate) mod wal;
 
-pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id, store_in};
+pub(crate) use neighbor::{
+    check_beside, etcd_digest, mark_restored, restore_id, set_refused, store_in, was_refused,
+};
 pub(crate) use replace::{
     check_placeholder, keep_etcd_out, make_way_to_rejoin, mark_as_used, tie_placeholder_to_restore,
     untie_placeholder,

@@ -24,6 +24,8 @@ use std::path::{Path, PathBuf};
 /// The file that marks a restored keyspace. It contains the [restore ID](restore_id) and, if the
 /// keyspace replaces an etcd, the digest of that etcd's database when the restore began.
 pub(super) const RESTORED: &str = "RESTORED";
+/// Marks a restored store that has found another cluster among the servers in `--initial-cluster`.
+pub(super) const REFUSED: &str = "REFUSED";
 /// How much of etcd's database goes into its digest. This covers the two meta pages, one of which
 /// changes with every write transaction. Pages have the machine's page size, at most 64 KiB.
 const HEAD_BYTES: u64 = 128 << 10;
@@ -193,6 +195,23 @@ pub(crate) fn restore_id(store: &Path) -> Result<Option<u64>> {
             Ok(Some(id.unwrap_or_default()))
         }
     }
+}
+
+/// Returns whether `store` has the [`REFUSED`] marker.
+pub(crate) fn was_refused(store: &Path) -> bool {
+    store.join(REFUSED).exists()
+}
+
+/// Creates or removes the [`REFUSED`] marker.
+pub(crate) fn set_refused(store: &Path, is_refused: bool) -> Result<()> {
+    let marker = store.join(REFUSED);
+    let changed = match (was_refused(store), is_refused) {
+        (false, true) => fs::write(&marker, ""),
+        (true, false) => fs::remove_file(&marker),
+        _ => return Ok(()),
+    };
+    let synced = changed.and_then(|()| File::open(store)?.sync_all());
+    synced.with_context(|| format!("cannot update {}", marker.display()))
 }
 
 /// Returns whether the etcd next to `store` has written to its database, as it does on every start,

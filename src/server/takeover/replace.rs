@@ -8,7 +8,7 @@
 //! conclude that the disk was lost. So kvtool keeps a `member` directory that holds only a
 //! *placeholder* file.
 
-use super::neighbor::{RESTORED, restore_id, store_in, was_taken_over};
+use super::neighbor::{REFUSED, RESTORED, restore_id, store_in, was_taken_over};
 use super::{MEMBER, PROGRESS, TAKEN_OVER, restored};
 use crate::files::permissions::{restrict, restrict_data_dir};
 use crate::server::membership::member::awaited_id;
@@ -43,7 +43,7 @@ const HAD_MEMBER: &str = "HAD_MEMBER";
 
 /// The entries of a store that is directly in the data directory, in the order in which they are
 /// moved aside. `FORMAT` follows the data, because the store counts as present until it is moved.
-const STORE_ENTRIES: [&str; 11] = [
+const STORE_ENTRIES: [&str; 12] = [
     "data",
     "data.corrupt",
     "log",
@@ -53,6 +53,7 @@ const STORE_ENTRIES: [&str; 11] = [
     "ROLLED_BACK",
     HAD_MEMBER,
     RESTORED,
+    REFUSED,
     FORMAT,
     LOCK,
 ];
