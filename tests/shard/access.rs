@@ -314,9 +314,12 @@ async fn reader_saves_the_service_of_a_master_with_other_keys() {
     enable_authentication(&server).await;
 
     let path = path_in(&directory, "saved");
-    let saved = run(&format!("snapshot save {path} --user=backup:secret -ojson"));
-    let warning = stderr(&saved);
-    assert!(warning.contains("are not saved"), "{warning}");
+    let user = "--user=backup:secret";
+    let partial = kvtool(&["snapshot", "save", &path, user, "--endpoints", &plane.0]);
+    assert_eq!(partial.status.code(), Some(4), "{}", stderr(&partial));
+    let saved = run(&format!(
+        "snapshot save {path}-2 {user} --all-groups -ojson"
+    ));
     assert!(report(&saved)["master"].is_null());
     let dumped = report(&kvtool(&["dump", "--snapshot", &path]));
     assert_eq!(dumped["key"], "item");

@@ -28,8 +28,8 @@ use std::io::Seek;
 use std::path::{Path, PathBuf};
 
 const BEHIND: &str = "the member has not caught up with its cluster within --command-timeout";
-const MASTER_DENIED: &str = "the master's keys outside the service are not saved, because this user \
-                             may not take a snapshot of it: give a user with the role root";
+const MASTER_DENIED: &str = "the service was saved, but not the master's other keys: give a user with \
+                             the role root, or add --all-groups to accept the service alone";
 
 /// Save a snapshot of a server or of its data directory
 ///
@@ -101,11 +101,15 @@ struct SavedService {
     #[serde(flatten)]
     contents: Contents,
     master: Option<Saved>,
+    /// Whether the master has other keys, but has denied this user its snapshot.
+    #[serde(skip)]
+    is_master_denied: bool,
 }
 
-fn draw_service(SavedService { contents, master }: &SavedService) -> String {
+fn draw_service(saved: &SavedService) -> String {
+    let contents = &saved.contents;
     let text = format!("saved {} with {}", contents.directory, describe(contents));
-    match master {
+    match &saved.master {
         Some(master) => format!("{text}, and the master's own keys in {}", master.file),
         None => text,
     }
@@ -187,6 +191,9 @@ async fn save_service(args: &SaveArgs, master: &Dialer) -> Result<()> {
     };
 
     let printed = args.output.print(&saved, draw_service);
+    if saved.is_master_denied && args.scope.requested().is_none() {
+        return Err(refusal(MASTER_DENIED));
+    }
     let is_current = saved
         .master
         .map_or(Ok(()), |master| args.check_current(&master));
@@ -198,15 +205,14 @@ async fn save_service_in(args: &SaveArgs, path: &Path, master: &Dialer) -> Resul
     let directory = groups.save(path).await?;
 
     let mut saved_master = None;
-    if groups.service.master_has_foreign_keys().await? {
+    let has_other_keys = groups.service.master_has_foreign_keys().await?;
+    if has_other_keys {
         let file = path.join(MASTER_SNAPSHOT);
         saved_master = unless_denied(Box::pin(save_from_server(args, &file, master)).await)?;
-        if saved_master.is_none() {
-            progress::warn(MASTER_DENIED);
-        }
     }
     Ok(SavedService {
         contents: directory.finish().map_err(Error::from)?,
+        is_master_denied: has_other_keys && saved_master.is_none(),
         master: saved_master,
     })
 }
