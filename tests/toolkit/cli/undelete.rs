@@ -9,6 +9,7 @@ use std::process::Command;
 fn object(kind: &str, mut fields: Value) -> String {
     fields["kind"] = kind.into();
     fields["apiVersion"] = json!(match kind {
+        "ClusterRole" => "rbac.authorization.k8s.io/v1",
         "Ingress" => "networking.k8s.io/v1",
         _ => "v1",
     });
