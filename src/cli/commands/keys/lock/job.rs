@@ -9,10 +9,10 @@
 use super::session::{KILL_SCRIPT, Session};
 use crate::cli::commands::child::EndSignals;
 use rustix::process::{Pid, Signal, setsid};
-use std::io;
+use std::io::{self, Cursor, Write};
+use std::os::fd::{AsFd, OwnedFd};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
-use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout_at};
@@ -38,13 +38,17 @@ impl Guard {
         shell.arg("-c").arg(script).stdin(Stdio::piped());
         shell.stdout(Stdio::null()).stderr(Stdio::null());
         // It must survive a SIGKILL for kvtool's group, or for its session, as from an outer lock.
-        spawn_in_new_session(shell).map(Self)
+        start_new_session(&mut shell);
+        shell.spawn().map(Self)
     }
 
-    async fn watch(&mut self, session: Session) -> io::Result<()> {
-        let pipe = self.0.stdin.as_mut().ok_or(io::ErrorKind::BrokenPipe)?;
-        let line = format!("{}\n", session.0.as_raw_nonzero());
-        pipe.write_all(line.as_bytes()).await
+    /// Makes a command name its session before it runs, so that it is guarded from its first moment.
+    fn watch(&self, command: &mut Command) -> io::Result<()> {
+        let pipe = self.0.stdin.as_ref().ok_or(io::ErrorKind::BrokenPipe)?;
+        let pipe = pipe.as_fd().try_clone_to_owned()?;
+        // SAFETY: The function formats a number on the stack, and neither allocates nor takes a lock.
+        unsafe { command.pre_exec(move || write_process_id(&pipe)) };
+        Ok(())
     }
 
     /// Ends the guard without letting it kill anything.
@@ -61,21 +65,24 @@ pub(super) struct Job {
 }
 
 impl Job {
-    pub(super) async fn start(command: Command, guard: Guard) -> io::Result<Self> {
-        let child = spawn_in_new_session(command)?;
+    pub(super) async fn start(mut command: Command, mut guard: Guard) -> io::Result<Self> {
+        start_new_session(&mut command);
+        guard.watch(&mut command)?;
+        let child = match command.spawn() {
+            Ok(child) => child,
+            Err(error) => {
+                guard.dismiss().await;
+                return Err(error);
+            }
+        };
+
         let leader = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
         let session = Session(leader.ok_or_else(|| io::Error::other("it has no process ID"))?);
-
-        let mut job = Self {
+        Ok(Self {
             child,
             session,
             guard,
-        };
-        if let Err(error) = job.guard.watch(session).await {
-            job.stop(Instant::now()).await;
-            return Err(error);
-        }
-        Ok(job)
+        })
     }
 
     /// Passes signals on until the command ends. One that ends by itself may leave processes behind,
@@ -123,8 +130,14 @@ impl Job {
     }
 }
 
-fn spawn_in_new_session(mut command: Command) -> io::Result<Child> {
+fn start_new_session(command: &mut Command) {
     // SAFETY: The closure makes one system call, and neither allocates nor takes a lock.
     unsafe { command.pre_exec(|| setsid().map(drop).map_err(io::Error::from)) };
-    command.spawn()
+}
+
+fn write_process_id(pipe: &OwnedFd) -> io::Result<()> {
+    let mut line = Cursor::new([0; 16]);
+    writeln!(line, "{}", std::process::id())?;
+    rustix::io::write(pipe, &line.get_ref()[..line.position() as usize])?;
+    Ok(())
 }
