@@ -76,7 +76,7 @@ fn the_flags_of_serve_are_grouped_by_task() {
 #[test]
 fn a_wrong_or_incomplete_command_is_told_what_to_type() {
     for (line, advice) in [
-        ("compact", "needs --revision, --keep-last, --older-than or"),
+        ("compact", "needs --revision, REVISION, --keep-last,"),
         ("compact", "\n  kvtool compact --keep-last "),
         ("put", "needs KEY\n\nFor example:\n  kvtool put "),
         ("-w json health", "`kvtool status --check`"),
