@@ -20,7 +20,10 @@ fn get(store: &Local, number: u32) -> Result<Option<Bytes>, StoreError> {
     store.view()?.get(&key(b'a', number))
 }
 
-fn flip(file: &Path, at: u64, bits: u8) {
+/// The offset of the first blob's length in its file.
+pub(super) const BLOB_LENGTH_AT: u64 = 30;
+
+pub(super) fn flip(file: &Path, at: u64, bits: u8) {
     let file = fs::File::options().read(true).write(true).open(file);
     let (file, mut byte) = (file.unwrap(), [0]);
     file.read_exact_at(&mut byte, at).unwrap();
@@ -83,12 +86,11 @@ fn next_table_list_is_used_only_if_it_is_complete() {
 /// No checksum of the engine covers the length of a blob.
 #[tokio::test]
 async fn blob_with_a_wrong_length_is_not_returned() {
-    const LENGTH_AT: u64 = 30;
     let root = tempfile::tempdir().unwrap();
     let store = open_replica(root.path()).unwrap();
     commit(&store, 0..2, 2000);
     drop(store);
-    flip(&root.path().join("data/blobs/0"), LENGTH_AT, 1);
+    flip(&root.path().join("data/blobs/0"), BLOB_LENGTH_AT, 1);
     let error = open_replica(root.path()).err().unwrap().to_string();
     assert!(error.contains("data/blobs/0 is not the file"), "{error}");
 

@@ -2,6 +2,7 @@
 
 use super::super::tree::{Measurement, Tree};
 use super::disk::SmallDisk;
+use super::integrity::{BLOB_LENGTH_AT, flip};
 use super::*;
 
 /// A value size that stays in the tables, and one that goes to blob files.
@@ -102,6 +103,42 @@ fn idle_tree_frees_its_files_once_no_view_needs_them() {
     }
 }
 
+/// The engine itself rewrites none of fewer than four blob files.
+#[test]
+fn few_blob_files_that_are_mostly_dead_are_freed() {
+    let defragment = |tree: &Tree| {
+        tree.flush().unwrap();
+        tree.major_compact(0).unwrap();
+    };
+    for free in [shrink, defragment] {
+        let root = tempfile::tempdir().unwrap();
+        let tree = new_tree(root.path());
+        let count = fill(&tree, 3 << 20, VALUE_SIZES[1]);
+        thin_out(&tree, count, 10);
+        free(&tree);
+        let left = file_bytes(&tree);
+        assert!(left < 1 << 19, "{left}");
+        assert_thinned_out(&tree, count, 10, VALUE_SIZES[1]);
+
+        drop(tree);
+        assert_thinned_out(&new_tree(root.path()), count, 10, VALUE_SIZES[1]);
+    }
+}
+
+#[test]
+fn defragmentation_does_not_make_a_blob_with_a_wrong_length_readable() {
+    let root = tempfile::tempdir().unwrap();
+    let count = fill(&new_tree(root.path()), 1 << 20, VALUE_SIZES[1]);
+    flip(&root.path().join("data/blobs/0"), BLOB_LENGTH_AT, 1);
+
+    let tree = new_tree(root.path());
+    thin_out(&tree, count, 10);
+    tree.flush().unwrap();
+    tree.major_compact(0).unwrap();
+    tree.get(&key(b'a', 0)).unwrap_err();
+    assert!(tree.get(&key(b'a', 10)).unwrap() == Some(noise(10, VALUE_SIZES[1])));
+}
+
 #[test]
 fn tree_with_little_dead_data_is_not_rewritten() {
     let root = tempfile::tempdir().unwrap();
@@ -141,7 +178,12 @@ fn assert_frees_nearly_full_disk(free: impl Fn(&Engine)) {
     let stats = rustix::fs::statvfs(disk.0.path()).unwrap();
     let filler = vec![0; (stats.f_bavail * stats.f_frsize - FREE_BYTES) as usize];
     fs::write(disk.0.path().join("filler"), filler).unwrap();
+    // The tombstones overlap another table, and a regular compaction has time to merge them with it.
+    tree.write([(key(b'a', 1), None)].into());
+    tree.flush().unwrap();
     thin_out(tree, count, 2);
+    tree.flush().unwrap();
+    std::thread::sleep(std::time::Duration::from_millis(500));
     free(&engine);
     let left = file_bytes(tree);
     assert!(left < BYTES as u64 * 6 / 10, "{left}");

@@ -6,7 +6,7 @@
 
 use super::shutdown::ShutdownSignal;
 use super::unjournaled::MEMTABLE_BYTES;
-use super::{L0_COMPACTION_TABLES, TABLE_BYTES};
+use super::{L0_COMPACTION_TABLES, L0_STALL_TABLES, TABLE_BYTES};
 use fjall::{AbstractTree, AnyTree};
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -112,6 +112,26 @@ pub(in super::super) fn reserve_bytes(merged_bytes: u64) -> u64 {
 /// Like [`spare_bytes`], but with the smallest reserve.
 pub(super) fn spare_bytes_at_least(path: &Path, merged_bytes: u64) -> io::Result<u64> {
     free_after(path, merged_bytes + RESERVE_BYTES_MIN)
+}
+
+/// Returns whether the disk has space for a copy of all tables. If it has not, or if its free space
+/// is unknown, flushes write small tables, which can be merged in steps.
+pub(super) fn fits_copy_of_tables(tree: &AnyTree) -> bool {
+    spare_bytes(&tree.tree_config().path, tables_bytes(tree)).is_ok()
+}
+
+/// Returns whether regular compactions of `tree` wait for more flushes, for lack of disk space.
+pub(super) fn is_regular_compaction_put_off(tree: &AnyTree) -> bool {
+    let runs = tree.l0_run_count();
+    // The engine counts tables, so the small ones of a single flush would make it merge them into
+    // one that no step can handle. A single run is moved, and keeps its tables.
+    let would_merge_early = (2..usize::from(L0_COMPACTION_TABLES)).contains(&runs);
+    if would_merge_early && !fits_copy_of_tables(tree) {
+        return true;
+    }
+    // A compaction that fills the disk stops the store. One that may not fit therefore waits until
+    // level 0 is so full that writes would stall without it.
+    runs < L0_STALL_TABLES && !fits_regular_compaction(tree)
 }
 
 /// Returns whether the disk has space for the largest regular compaction of `tree`, which reads

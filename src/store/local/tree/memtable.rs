@@ -4,14 +4,14 @@
 //! view can see it. Such a view keeps reading the memtable even after the flush, so tables need
 //! only the newest versions.
 
-use super::major_compaction::{spare_bytes, tables_bytes};
+use super::major_compaction::fits_copy_of_tables;
 use super::measurement::Entries;
 use super::run::NewFiles;
 use super::split::{Placement, Range};
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;
 use bytes::Bytes;
-use fjall::{AbstractTree, AnyTree, SeqNo};
+use fjall::{AnyTree, SeqNo};
 use lsm_tree::{InternalValue, ValueType};
 use parking_lot::RwLock;
 use std::collections::BTreeMap;
@@ -286,11 +286,10 @@ impl Memtable {
             entry(key.clone(), value.clone(), *seqno)
         });
 
-        let path = &tree.tree_config().path;
-        let entries_max = match spare_bytes(path, tables_bytes(tree)) {
-            Ok(_) => usize::MAX,
-            // The disk has no space for a major compaction, or its free space is unknown.
-            Err(_) => SMALL_TABLE_ENTRIES,
+        let entries_max = if fits_copy_of_tables(tree) {
+            usize::MAX
+        } else {
+            SMALL_TABLE_ENTRIES
         };
 
         let mut items = items.peekable();

@@ -8,7 +8,8 @@
 //! 2. The tables are compacted. One major compaction does that if the disk has space for it.
 //!    Otherwise they are *pushed down* to the last level in small merges, each of which frees space
 //!    for the next.
-//! 3. Blob files that are partly dead are rewritten, some in each round.
+//! 3. Blob files that are partly dead are rewritten, some in each round. If too much remains, a last
+//!    round copies all live blobs.
 //!
 //! *Stale* blobs are the dead ones that the engine knows of, because a compaction has dropped the
 //! entries that referred to them.
@@ -17,7 +18,7 @@ use super::major_compaction::{
     major_compaction_bytes, rewritten_blob_bytes, spare_bytes, spare_bytes_at_least, tables_bytes,
 };
 use super::measurement::Measurement;
-use super::{TABLE_BYTES, Tree, target_table_bytes};
+use super::{TABLE_BYTES, Tree, blobs, corruption, target_table_bytes};
 use fjall::compaction::Leveled;
 use fjall::{AbstractTree, AnyTree};
 use lsm_tree::compaction::{CompactionStrategy, PullDown};
@@ -30,6 +31,8 @@ use std::time::Duration;
 const DEAD_DIVISOR: u64 = 3;
 /// Dead bytes that are tolerated in addition. Smaller in tests.
 const SLACK_BYTES: u64 = if cfg!(test) { 64 << 10 } else { 4 << 20 };
+/// Defragmentation goes on until stale blobs are at most 1/N of the live bytes.
+const DEFRAGMENTED_DIVISOR: u64 = 8;
 /// Maximum number of compactions that rewrite blob files. Each rewrites up to a quarter of the
 /// partly dead files.
 const BLOB_ROUNDS_MAX: usize = 32;
@@ -48,6 +51,10 @@ type Flush<'a> = dyn Fn() -> fjall::Result<()> + 'a;
 
 fn is_excessive(dead_bytes: u64, live_bytes: u64) -> bool {
     dead_bytes > live_bytes / DEAD_DIVISOR + SLACK_BYTES
+}
+
+fn is_fragmented(dead_bytes: u64, live_bytes: u64) -> bool {
+    dead_bytes > live_bytes / DEFRAGMENTED_DIVISOR
 }
 
 /// Returns whether `tree` still has too much dead data.
@@ -107,6 +114,17 @@ impl Tree {
         result.map(|()| is_any_due)
     }
 
+    /// Defragments each tree: compacts all of its tables, and then rewrites its blob files.
+    pub(in super::super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
+        for tree in self.trees().each() {
+            self.major_compact_tree(tree, spare_bytes)?;
+            if let Err(error) = self.rewrite_blob_files(tree, is_fragmented) {
+                tracing::warn!(%error, "cannot rewrite large values; deleted ones still use disk space");
+            }
+        }
+        Ok(())
+    }
+
     /// Shrinks each tree, however little dead data it has. The memtables must have been flushed.
     pub(in super::super) fn shrink_all(&self, flush: &Flush<'_>) -> fjall::Result<()> {
         let mut result = Ok(());
@@ -138,20 +156,28 @@ impl Tree {
             }
         }
 
-        self.rewrite_blob_files(tree)
+        self.rewrite_blob_files(tree, is_excessive)
     }
 
-    /// Repeats major compactions while the blob files have too many dead bytes, and each round
-    /// reduces them.
-    fn rewrite_blob_files(&self, tree: &AnyTree) -> fjall::Result<()> {
+    /// Repeats major compactions until the stale bytes of the blob files are no longer too many for
+    /// the live bytes. The engine learns which blobs are stale only from an earlier compaction.
+    fn rewrite_blob_files(
+        &self,
+        tree: &AnyTree,
+        are_too_many: fn(u64, u64) -> bool,
+    ) -> fjall::Result<()> {
         let path = &tree.tree_config().path;
         let mut stale_before = u64::MAX;
         for _ in 0..BLOB_ROUNDS_MAX {
             self.drop_dead_blob_files(tree)?;
             let stale = tree.stale_blob_bytes();
-            let has_shrunk = stale < stale_before;
-            if !has_shrunk || !is_excessive(stale, tree.disk_space().saturating_sub(stale)) {
+            let live = tree.disk_space().saturating_sub(stale);
+            // If deletions outrun the rounds, a later attempt continues.
+            if !are_too_many(stale, live) || stale > stale_before {
                 break;
+            }
+            if stale == stale_before {
+                return self.copy_blobs(tree, live);
             }
             stale_before = stale;
             let spare = spare_bytes(path, major_compaction_bytes(tree))?;
@@ -160,9 +186,22 @@ impl Tree {
         Ok(())
     }
 
+    /// Frees the stale blobs that the engine leaves, which can be most of a small tree. Does nothing
+    /// if the disk has no space for `live_bytes`, or if a blob may be corrupt.
+    fn copy_blobs(&self, tree: &AnyTree, live_bytes: u64) -> fjall::Result<()> {
+        let path = &tree.tree_config().path;
+        if let Ok(spare) = spare_bytes(path, live_bytes)
+            && !corruption::is_marked(path)?
+        {
+            blobs::copy_all(tree, || self.major_compact_tree(tree, spare))?;
+            self.drop_dead_blob_files(tree)?;
+        }
+        Ok(())
+    }
+
     /// Deletes the blob files that compactions have found to be entirely dead. The engine does that
     /// at the end of a merge, so this merges an empty level, which writes no table.
-    pub(super) fn drop_dead_blob_files(&self, tree: &AnyTree) -> fjall::Result<()> {
+    fn drop_dead_blob_files(&self, tree: &AnyTree) -> fjall::Result<()> {
         if tree.stale_blob_bytes() > 0 && table_count(tree, 1) == 0 {
             self.compact(tree, PullDown(1, 1))?;
         }

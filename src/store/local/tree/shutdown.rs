@@ -19,6 +19,17 @@ impl ShutdownSignal {
         self.0.load(Ordering::Relaxed)
     }
 
+    /// Fails once the shutdown has begun, which aborts a compaction.
+    pub(super) fn check(&self) -> io::Result<()> {
+        if self.has_begun() {
+            return Err(io::Error::new(
+                ErrorKind::Interrupted,
+                "the compaction was cancelled",
+            ));
+        }
+        Ok(())
+    }
+
     /// Returns the compaction filter factory to register with the engine.
     pub(super) fn factory(&self) -> Option<Arc<dyn Factory>> {
         Some(Arc::new(self.clone()))
@@ -37,10 +48,7 @@ impl Factory for ShutdownSignal {
 
 impl CompactionFilter for ShutdownSignal {
     fn filter_item(&mut self, _: ItemAccessor<'_>, _: &Context) -> lsm_tree::Result<Verdict> {
-        if self.has_begun() {
-            let error = io::Error::new(ErrorKind::Interrupted, "the compaction was cancelled");
-            return Err(error.into());
-        }
+        self.check()?;
         Ok(Verdict::Keep)
     }
 }

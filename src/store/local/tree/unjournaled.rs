@@ -23,7 +23,8 @@
 use super::corruption::Suspicion;
 use super::layout::{APPENDED, WATERMARK, has_two_trees};
 use super::major_compaction::{
-    MajorCompactionSchedule, fits_regular_compaction, major_compaction_bytes, reclaim, spare_bytes,
+    MajorCompactionSchedule, is_regular_compaction_put_off, major_compaction_bytes, reclaim,
+    spare_bytes,
 };
 use super::measurement::Measurement;
 use super::memtable::Memtable;
@@ -94,13 +95,8 @@ const BLOCK_BYTES: u32 = 16 << 10;
 const BLOB_FILE_BYTES: u64 = 16 << 20;
 /// Maximum fraction of the blob files that one compaction rewrites. Most compactions do not check
 /// free space, and the fraction is fixed when the tree is opened although the file count may grow.
-/// With fewer than four files, each stays until it is all garbage.
+/// The engine rounds down, so the last three files need [`blobs::copy_all`].
 const REWRITTEN_PART_MAX: f32 = 0.25;
-/// Defragmentation stops when stale blobs are at most 1/N of the tree's size.
-const STALE_BLOB_DIVISOR: u64 = 8;
-/// Maximum number of major compactions per defragmentation. If each rewrites a quarter, an eighth
-/// of the garbage remains.
-const MAJOR_COMPACTIONS_MAX: usize = 8;
 
 /// A file that every tree's directory contains.
 const CURRENT: &str = "current";
@@ -621,16 +617,6 @@ impl Tree {
     pub(super) fn major_compact_tree(&self, tree: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
         self.shared.major_compact_tree(tree, spare_bytes)
     }
-
-    /// Defragments each tree: compacts all of its tables, and then rewrites its blob files.
-    pub(in super::super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
-        for tree in self.shared.trees.each() {
-            self.shared.major_compact_tree(tree, spare_bytes)?;
-            self.shared.rewrite_stale_blobs(tree);
-            self.drop_dead_blob_files(tree)?;
-        }
-        Ok(())
-    }
 }
 
 impl Drop for Tree {
@@ -797,9 +783,7 @@ impl Shared {
                 return Ok(Compaction::Stopped);
             }
 
-            // A compaction that fills the disk stops the store. One that may not fit is therefore
-            // put off until level 0 is so full that writes would stall without it.
-            if tree.l0_run_count() < L0_STALL_TABLES && !fits_regular_compaction(tree) {
+            if is_regular_compaction_put_off(tree) {
                 continue;
             }
             let strategy = Arc::new(compaction_strategy(target_table_bytes(tree)));
@@ -842,30 +826,6 @@ impl Shared {
             self.trees.suspicion.note(&error);
             error
         })
-    }
-
-    /// Follows a first major compaction of `tree` with more, until few stale blobs remain or a
-    /// compaction frees none.
-    ///
-    /// The engine learns which blobs are stale only from that first compaction, and each further
-    /// one rewrites a fraction of the blob files.
-    fn rewrite_stale_blobs(&self, tree: &AnyTree) {
-        let mut stale = tree.stale_blob_bytes();
-        let mut compactions = 1;
-        while stale > 0 && compactions < MAJOR_COMPACTIONS_MAX {
-            // `reclaim` checks the free space each time, because open views may pin the files that
-            // earlier compactions replaced.
-            reclaim(tree, &self.shutdown, |spare| {
-                self.major_compact_tree(tree, spare)
-            });
-            compactions += 1;
-
-            let still_stale = tree.stale_blob_bytes();
-            if still_stale >= stale || still_stale * STALE_BLOB_DIVISOR <= tree.disk_space() {
-                break;
-            }
-            stale = still_stale;
-        }
     }
 
     /// Makes the newest tables visible and releases those that no view needs.
