@@ -64,6 +64,21 @@ pub struct Batch {
     pub ops: Vec<Op>,
 }
 
+impl Batch {
+    /// Returns an unconditional batch of one operation, from a writer that sends no other.
+    pub(crate) fn single(op: Op) -> Self {
+        let id = BatchId {
+            writer: crate::runtime::random::random(),
+            sequence: 0,
+        };
+        Self {
+            id,
+            guard: None,
+            ops: vec![op],
+        }
+    }
+}
+
 /// The reason that a batch was not acknowledged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {

@@ -4,7 +4,7 @@
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::background::{Job, follow_record};
-use crate::store::{Batch, BatchId, Op, Store, View};
+use crate::store::{Batch, Op, Store, View};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use futures_util::StreamExt;
 use std::pin::pin;
@@ -113,14 +113,7 @@ impl Overrides {
     ///
     /// Fails if the store cannot be written.
     pub async fn save(&self, store: &Store, layout: &Layout) -> Result<()> {
-        let batch = Batch {
-            id: BatchId {
-                writer: crate::runtime::random::random(),
-                sequence: 0,
-            },
-            guard: None,
-            ops: vec![Op::Set(layout.meta(META), self.encode())],
-        };
+        let batch = Batch::single(Op::Set(layout.meta(META), self.encode()));
         Ok(store.apply(batch).await?)
     }
 }

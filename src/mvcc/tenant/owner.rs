@@ -106,14 +106,6 @@ pub(crate) async fn save(store: &Store, layout: &Layout, owner: &[CaKey]) -> Res
         return Ok(());
     }
 
-    let id = BatchId {
-        writer: crate::runtime::random::random(),
-        sequence: 0,
-    };
-    let batch = Batch {
-        id,
-        guard: None,
-        ops: vec![Op::Set(layout.meta(META), encode(owner))],
-    };
+    let batch = Batch::single(Op::Set(layout.meta(META), encode(owner)));
     Ok(store.apply(batch).await?)
 }

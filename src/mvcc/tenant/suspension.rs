@@ -3,7 +3,7 @@
 use crate::error::Result;
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::background::follow_record;
-use crate::store::{Batch, BatchId, Op, Store, View};
+use crate::store::{Batch, Op, Store, View};
 use futures_util::{Stream, StreamExt};
 
 const META: &str = "suspended";
@@ -42,16 +42,6 @@ impl Suspension {
             Some(Self::ByRestore) => Op::Set(key, BY_RESTORE.into()),
             None => Op::Clear(key),
         };
-
-        let id = BatchId {
-            writer: crate::runtime::random::random(),
-            sequence: 0,
-        };
-        let batch = Batch {
-            id,
-            guard: None,
-            ops: vec![op],
-        };
-        Ok(store.apply(batch).await?)
+        Ok(store.apply(Batch::single(op)).await?)
     }
 }
