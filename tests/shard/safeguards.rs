@@ -174,9 +174,15 @@ async fn cluster_with_other_keys_becomes_a_master_only_on_request() {
     assert!(node.wait_for_log("it has other keys"), "{}", node.log());
     assert!(node.log().contains("cannot join"), "{}", node.log());
     assert_eq!(value(), b"own\n");
+    let check = ["status", "--check", "--endpoints", &node.endpoint()];
+    let failed = kvtool(&check);
+    assert_fails(&failed, 3, "unhealthy");
+    let said = String::from_utf8_lossy(&failed.stdout);
+    assert!(said.contains("cannot join"), "{said}");
 
     plane.done(&["join", "a", &node.endpoint()]);
     assert!(node.wait_for_log("is registered"), "{}", node.log());
+    assert!(kvtool(&check).status.success());
     assert_eq!(value(), b"");
 
     assert_fails(&service.run(&["shard", "leave", "a"]), 4, "kvtool del");

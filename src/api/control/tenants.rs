@@ -98,6 +98,7 @@ impl Control {
             is_own: entry.name == self.own.name(),
             version,
             alarms,
+            obstacle: open.get(&entry.name).and_then(Instance::obstacle),
             requests: stats.map_or(0, |stats| stats.asked.get()),
             written_bytes: stats.map_or(0, |stats| stats.write_bytes.get()),
             refusals: stats.map_or(0, |stats| {

@@ -235,6 +235,7 @@ impl maintenance_server::Maintenance for Maintenance {
         if instance.shares_name() {
             errors.push(SHARED_NAME.to_owned());
         }
+        errors.extend(instance.obstacle());
 
         let mut response = Response::new(StatusResponse {
             version: self.version.to_string(),

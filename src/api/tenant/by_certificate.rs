@@ -24,6 +24,9 @@ use futures_util::future::{BoxFuture, ready};
 use std::sync::Arc;
 use tokio::sync::{oneshot, watch};
 
+const LOCKED_OUT: &str = "its clients are refused, because its CA is no longer trusted: put that CA \
+    back in --trusted-ca-file, or set --instances-ca-rotations as the server's log says";
+
 /// A tenancy that selects the instance by client certificate. Clones share their instances.
 #[derive(Clone)]
 pub(crate) struct CertificateTenancy {
@@ -174,7 +177,12 @@ impl Tenancy for CertificateTenancy {
             if !is_operator {
                 let claimant = self.access.rotations.owner_for(issuer);
                 let owner = self.pool.owner_of(&instance, &claimant).await?;
-                self.check_issuer(name, &owner, issuer)?;
+                let admitted = self.check_issuer(name, &owner, issuer);
+                // An untrusted CA alone proves nothing, because it may be on its clients' chains.
+                let is_locked_out =
+                    admitted.is_err() && !self.trusts(origin, &owner::encode(&owner));
+                instance.set_obstacle(is_locked_out.then(|| LOCKED_OUT.to_owned()));
+                admitted?;
             }
 
             // The grant is recorded only after the open. A revocation in between would otherwise

@@ -124,6 +124,16 @@ impl Instance {
         Ok(peers.into_iter().map(to_member).collect())
     }
 
+    /// Returns why this server cannot serve the instance's clients until an operator acts, although
+    /// the keyspace itself works.
+    pub(crate) fn obstacle(&self) -> Option<String> {
+        self.inner.obstacle.lock().clone()
+    }
+
+    pub(crate) fn set_obstacle(&self, obstacle: Option<String>) {
+        *self.inner.obstacle.lock() = obstacle;
+    }
+
     /// Returns whether another running server has this one's name, and therefore its member ID.
     pub(crate) fn shares_name(&self) -> bool {
         self.inner.shares_name.load(Ordering::Relaxed)

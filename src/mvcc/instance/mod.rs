@@ -106,6 +106,8 @@ struct Inner {
     is_stuck: state_watch::Sender<bool>,
     /// Whether another running server has this one's name, and therefore its member ID.
     shares_name: AtomicBool,
+    /// See [`Instance::obstacle`].
+    obstacle: parking_lot::Mutex<Option<String>>,
     store: Store,
     layout: Layout,
     options: Options,

@@ -300,6 +300,7 @@ impl Inner {
             is_leaderless: false,
             is_stuck: watch::Sender::new(false),
             shares_name: Default::default(),
+            obstacle: Default::default(),
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
             options,

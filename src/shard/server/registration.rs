@@ -14,6 +14,7 @@ const REGISTER_DELAY_MS: u64 = 1000;
 const CONFIRMATIONS: usize = 3;
 /// How often a node warns that it cannot register.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
+const CANNOT_JOIN: &str = "this server cannot join the sharded service";
 
 /// Returns whether waiting alone does not end an error, as it does while a master starts.
 fn needs_operator(error: &Error) -> bool {
@@ -35,7 +36,13 @@ pub(super) async fn register(
             .into_iter()
             .flat_map(|member| member.client_ur_ls)
             .collect();
-        match operator.register(&own_urls, urls).await {
+        let registered = operator.register(&own_urls, urls).await;
+        let refusal = registered
+            .as_ref()
+            .err()
+            .filter(|error| needs_operator(error));
+        instance.set_obstacle(refusal.map(|error| format!("{CANNOT_JOIN}: {error}")));
+        match registered {
             // The configuration needed no change.
             Ok(true) => {
                 if confirmed == 0 {
@@ -58,7 +65,7 @@ pub(super) async fn register(
                 return;
             }
             Err(error) if !was_refused && needs_operator(&error) => {
-                tracing::warn!(%error, "this server cannot join the sharded service");
+                tracing::warn!(%error, "{CANNOT_JOIN}");
                 was_refused = true;
             }
             Err(error) if warned_at.elapsed() > WARNING_INTERVAL => {

@@ -90,6 +90,31 @@ async fn tenant_keeps_its_ca_when_root_and_issuing_cas_replace_each_other() {
 }
 
 #[tokio::test]
+async fn check_fails_while_a_tenant_refuses_clients_for_lack_of_its_ca() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let old = CertificateAuthority::new();
+    let new = CertificateAuthority::new();
+    let check = ["status", "--check"];
+    trust(&site, &[&site.authority, &old, &new]);
+    write(&site, "team", &old).await;
+
+    // A client of another CA is no fault of the tenant.
+    assert_eq!(read(&site, "team", &new).await, DENIED);
+    site.operate(&check, 0);
+
+    trust(&site, &[&site.authority, &new]);
+    assert_eq!(read(&site, "team", &new).await, DENIED);
+    let failed = site.operator(&check).output().unwrap();
+    let said = String::from_utf8_lossy(&failed.stdout);
+    assert_eq!(failed.status.code(), Some(3), "{said}");
+    assert!(said.contains("team: its clients are refused"), "{said}");
+
+    trust(&site, &[&site.authority, &old]);
+    assert_eq!(read(&site, "team", &old).await, Ok(true));
+    site.operate(&check, 0);
+}
+
+#[tokio::test]
 async fn only_tenants_of_the_operators_ca_follow_its_replacement() {
     let site = TenantServer::on(vec!["--store=memory".to_owned()]);
     let old = &site.authority;

@@ -49,7 +49,7 @@ JSON and YAML fields:
   that is restored from it), warning (only if the snapshot may lack the latest writes)
   For all tenants: tenants (each with name, error and the fields above)
   For a sharded service: directory, keys, partitions (each with partition, group, revision, keys),
-  master (null, or the fields above if the master has keys of its own, which master.db then holds)")]
+  master (the fields above for master.db, or null if no keys of the master itself were saved)")]
 pub(super) struct SaveArgs {
     /// Output file or URL of an object, created only when the snapshot is complete
     ///

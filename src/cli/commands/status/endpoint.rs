@@ -13,6 +13,7 @@ use crate::copy::upstream::tenants::{list_with_reserved, some_of};
 use crate::error::retry::is_transient;
 use crate::output::round;
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListResponse};
+use crate::pb::kvtool::admin::v1::Tenant;
 use anyhow::{Context, Result, ensure};
 use std::time::{Duration, Instant};
 use tokio::time::timeout;
@@ -215,11 +216,24 @@ async fn tenant_warnings(client: &Client, requirement: Requirement) -> Option<Ve
     };
 
     let alarms = listed.tenants.iter().flat_map(alarm_texts).map(problem);
+    let obstacles = listed.tenants.iter().filter_map(obstacle_text).map(problem);
     let waits = |name| TenantWarning {
         text: format!("the tenant {} waits for a restore", some_of(&[name])),
         awaits_restore: true,
     };
-    Some(alarms.chain(reserved.iter().map(waits)).collect())
+    Some(
+        alarms
+            .chain(obstacles)
+            .chain(reserved.iter().map(waits))
+            .collect(),
+    )
+}
+
+/// An operator who has suspended a tenant expects its clients to be refused.
+fn obstacle_text(tenant: &Tenant) -> Option<String> {
+    let obstacle = tenant.obstacle.as_ref()?;
+    let is_suspended = tenant.settings.as_ref()?.is_suspended;
+    (!is_suspended).then(|| format!("the tenant {}: {obstacle}", some_of(&[tenant.name()])))
 }
 
 fn alarm_name(alarm: i32) -> String {

@@ -56,7 +56,7 @@ JSON and YAML fields:
   learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
   Only for kvtool: release (version is that of the etcd which it reports to clients)
   Only for a Raft member of kvtool: generation (a hexadecimal string) and warnings
-  Only for an operator of tenants: tenant_warnings (alarms and missing restores; errors with --check)
+  Only for an operator of tenants: tenant_warnings (why tenants cannot work; errors with --check)
   Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped
   (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)
   Only for administrators of kvtool: compression, with enabled, and the value_bytes and stored_bytes
@@ -74,7 +74,8 @@ pub struct StatusArgs {
     /// restored without --initial-cluster.
     ///
     /// At a master, it fails if a group cannot serve all its partitions. For an operator, it fails
-    /// if a tenant has an alarm or waits for a restore. Add --own-keyspace to check only the server.
+    /// if a tenant has an alarm, waits for a restore, or has lost its trusted CA. Add
+    /// --own-keyspace to check only the server.
     #[arg(long)]
     check: bool,
     /// Wait until all endpoints are healthy, for at most this long [default: 1m]
