@@ -189,7 +189,10 @@ async fn rolled_back_member_stays_out_after_a_restart() {
     put(&cluster, 0, "base", 1).await;
     lead(&cluster, 0, &[0, 1, 2]).await;
     copy_directory(&mut cluster, 1).await;
+    // A member can serve a read of entries that it has not acknowledged, so the quorum must need it.
+    cluster.server(2).signal("STOP");
     put(&cluster, 0, "lost", 5).await;
+    cluster.server(2).signal("CONT");
     assert_reads(&cluster, 1, "lost").await;
     roll_back(&mut cluster, 1);
     let (_, log) = failed_start(&cluster, 1);
