@@ -163,7 +163,8 @@ check_foundationdb() {
     on a 'iptables --insert OUTPUT --destination 10.244.0.0/16 --protocol tcp --source-port 4500 --jump DROP'
     on a "$containers >before && grep containerd before"
     start_fdbserver 4501
-    on a "$fdbcli 'exclude FORCE 10.0.0.5:4500' && $fdbcli 'coordinators 10.0.0.5:4501'
+    on a "$fdbcli 'exclude FORCE 10.0.0.5:4500'
+        $fdbcli 'coordinators 10.0.0.5:4501'
         systemctl stop fdb-4500"
     change "foundationdb.connectionString=$(on a 'grep -v "^#" fdb/cluster-file')"
     patiently on a '/client get greeting | grep hello'
