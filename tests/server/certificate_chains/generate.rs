@@ -3,6 +3,7 @@
 use super::der::{
     Bytes, Fields, Key, Kind, NULL, TRUE, bits, element, extension, name, oid, sequence,
 };
+use crate::support::ca::CertificateAuthority;
 use crate::support::random::Random;
 use std::net::IpAddr;
 
@@ -68,6 +69,26 @@ pub fn case(seed: u64) -> Case {
         generator.vary();
     }
     generator.finish(seed)
+}
+
+/// Returns a chain for 10.0.0.1 in IPv6 form, whose root may exclude that address's network. The
+/// other cases lack this form, because only Go 1.27 and later refuse to parse it.
+pub fn with_mapped_address(seed: u64, is_excluded: bool) -> Case {
+    let (mut leaf, mut root) = (valid(seed, 0), valid(seed, 1));
+    leaf.set(ALT_NAMES, false, sequence([address("::ffff:10.0.0.1")]));
+    if is_excluded {
+        let excluded = element(0xa1, sequence([address("10.0.0.0/255.0.0.0")]));
+        root.set(NAME_CONSTRAINTS, true, sequence([excluded]));
+    }
+    Case {
+        trusted: vec![root.signed_by(&root)],
+        presented: vec![leaf.signed_by(&root)],
+        key: leaf.key.pkcs8.clone(),
+        revocation_list: CertificateAuthority::new().revoke(&[]).into(),
+        seed,
+        notes: Vec::new(),
+        may_be_stricter: false,
+    }
 }
 
 fn valid(seed: u64, position: usize) -> Fields {
@@ -350,7 +371,7 @@ impl Generator {
             (_, false) => {
                 return address(self.word("IP", "10.0.0.1 10.1.0.1 11.0.0.1 fd00::1 ::1"));
             }
-            (_, true) => return address(self.word("IP", "!::ffff:10.0.0.1 0.0.0.0 ::")),
+            (_, true) => return address(self.word("IP", "0.0.0.0 ::")),
         };
         element(tag, self.word("name", list))
     }

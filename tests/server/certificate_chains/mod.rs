@@ -200,6 +200,20 @@ fn server_admits_the_clients_that_etcd_admits() {
     compare(test, &cases, &etcd, &kvtool);
 }
 
+#[test]
+fn ipv4_address_in_ipv6_form_is_accepted_but_escapes_no_constraint() {
+    let (directory, authority) = (tempfile::tempdir().unwrap(), CertificateAuthority::new());
+    authority.issue_files(directory.path());
+    let verifier = Verifier {
+        etcd: None,
+        directory: directory.path(),
+        authority: &authority,
+    };
+    let cases = [(1, false), (2, true)];
+    let cases = cases.map(|(seed, is_excluded)| generate::with_mapped_address(seed, is_excluded));
+    assert_eq!(verifier.verdicts(&cases), [true, false]);
+}
+
 /// Returns whether a command completes a handshake with a server that presents the chain.
 fn connects(program: &Path, subcommand: &[&str], case: &Case) -> bool {
     let trusted = tempfile::NamedTempFile::new().unwrap();
