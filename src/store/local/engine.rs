@@ -384,7 +384,7 @@ impl Engine {
     /// has no space even for those.
     pub(super) fn reclaim(&self) -> Result<(), StoreError> {
         let refused = |cause: &dyn Display| {
-            let message = format!("cannot reclaim disk space ({cause}); the data is intact");
+            let message = format!("cannot reclaim disk space ({cause}); no data was changed");
             StoreError::Unavailable(message.into())
         };
 

@@ -40,6 +40,15 @@ fn assert_thinned_out(tree: &Tree, count: u32, kept: u32, value_bytes: usize) {
     }
 }
 
+/// Fills the disk with one file until `bytes` are free, and returns the file's path.
+fn leave_free(disk: &SmallDisk, bytes: u64) -> std::path::PathBuf {
+    let stats = rustix::fs::statvfs(disk.0.path()).unwrap();
+    let zeros = vec![0; (stats.f_bavail * stats.f_frsize - bytes) as usize];
+    let filler = disk.0.path().join("filler");
+    fs::write(&filler, zeros).unwrap();
+    filler
+}
+
 fn measurement(tree: &Tree) -> Vec<Measurement> {
     tree.measure().unwrap().unwrap()
 }
@@ -140,6 +149,48 @@ fn defragmentation_does_not_make_a_blob_with_a_wrong_length_readable() {
 }
 
 #[test]
+fn defragmentation_fails_if_it_cannot_copy_a_blob() {
+    let root = tempfile::tempdir().unwrap();
+    let count = fill(&new_tree(root.path()), 1 << 20, VALUE_SIZES[1]);
+    let inside_first_value = VALUE_SIZES[1] as u64 / 2;
+    flip(&root.path().join("data/blobs/0"), inside_first_value, 1);
+
+    let tree = new_tree(root.path());
+    thin_out(&tree, count, 10);
+    tree.flush().unwrap();
+    tree.major_compact(0).unwrap_err();
+    assert!(tree.get(&key(b'a', 10)).unwrap() == Some(noise(10, VALUE_SIZES[1])));
+}
+
+/// The disk has space for a copy of the tables, but not for one of the live blobs.
+#[test]
+fn defragmentation_without_space_fails_only_if_much_dead_data_stays() {
+    const FREE_BYTES: u64 = (64 << 20) + (384 << 10);
+    let Some(disk) = SmallDisk::mount(200) else {
+        return;
+    };
+    let store = Local::open_replica(disk.0.path(), BlockCache::default()).unwrap();
+    let engine = store.shared.engine().unwrap();
+    let tree = &engine.tree;
+    let count = fill(tree, 3 << 20, VALUE_SIZES[1]);
+    let filler = leave_free(&disk, FREE_BYTES);
+
+    let fifth = (1..count).step_by(5).map(|at| (key(b'a', at), None));
+    tree.write(fifth.collect());
+    engine.reclaim().unwrap();
+
+    thin_out(tree, count, 5);
+    let error = engine.reclaim().unwrap_err().to_string();
+    assert!(error.contains("free disk space are needed"), "{error}");
+
+    fs::remove_file(filler).unwrap();
+    engine.reclaim().unwrap();
+    let left = file_bytes(tree);
+    assert!(left < 1 << 20, "{left}");
+    assert_thinned_out(tree, count, 5, VALUE_SIZES[1]);
+}
+
+#[test]
 fn tree_with_little_dead_data_is_not_rewritten() {
     let root = tempfile::tempdir().unwrap();
     let tree = new_tree(root.path());
@@ -175,9 +226,7 @@ fn assert_frees_nearly_full_disk(free: impl Fn(&Engine)) {
     let tree = &engine.tree;
     let count = fill(tree, BYTES, VALUE_BYTES);
     tree.major_compact(0).unwrap();
-    let stats = rustix::fs::statvfs(disk.0.path()).unwrap();
-    let filler = vec![0; (stats.f_bavail * stats.f_frsize - FREE_BYTES) as usize];
-    fs::write(disk.0.path().join("filler"), filler).unwrap();
+    leave_free(&disk, FREE_BYTES);
     // The tombstones overlap another table, and a regular compaction has time to merge them with it.
     tree.write([(key(b'a', 1), None)].into());
     tree.flush().unwrap();

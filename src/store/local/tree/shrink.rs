@@ -116,13 +116,12 @@ impl Tree {
 
     /// Defragments each tree: compacts all of its tables, and then rewrites its blob files.
     pub(in super::super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
+        let mut result = Ok(());
         for tree in self.trees().each() {
             self.major_compact_tree(tree, spare_bytes)?;
-            if let Err(error) = self.rewrite_blob_files(tree, is_fragmented) {
-                tracing::warn!(%error, "cannot rewrite large values; deleted ones still use disk space");
-            }
+            result = result.and(self.rewrite_blob_files(tree, is_fragmented));
         }
-        Ok(())
+        result
     }
 
     /// Shrinks each tree, however little dead data it has. The memtables must have been flushed.
@@ -161,6 +160,7 @@ impl Tree {
 
     /// Repeats major compactions until the stale bytes of the blob files are no longer too many for
     /// the live bytes. The engine learns which blobs are stale only from an earlier compaction.
+    /// A lack of disk space is an error only if the stale bytes are still excessive.
     fn rewrite_blob_files(
         &self,
         tree: &AnyTree,
@@ -176,24 +176,32 @@ impl Tree {
             if !are_too_many(stale, live) || stale > stale_before {
                 break;
             }
-            if stale == stale_before {
-                return self.copy_blobs(tree, live);
+
+            let is_stuck = stale == stale_before;
+            let needed = if is_stuck {
+                live
+            } else {
+                major_compaction_bytes(tree)
+            };
+            let spare = match spare_bytes(path, needed) {
+                // What remains is within the limit for any tree, so enough has been freed.
+                Err(_) if !is_excessive(stale, live) => break,
+                spare => spare?,
+            };
+            if is_stuck {
+                return self.copy_blobs(tree, spare);
             }
             stale_before = stale;
-            let spare = spare_bytes(path, major_compaction_bytes(tree))?;
             self.major_compact_tree(tree, spare)?;
         }
         Ok(())
     }
 
     /// Frees the stale blobs that the engine leaves, which can be most of a small tree. Does nothing
-    /// if the disk has no space for `live_bytes`, or if a blob may be corrupt.
-    fn copy_blobs(&self, tree: &AnyTree, live_bytes: u64) -> fjall::Result<()> {
-        let path = &tree.tree_config().path;
-        if let Ok(spare) = spare_bytes(path, live_bytes)
-            && !corruption::is_marked(path)?
-        {
-            blobs::copy_all(tree, || self.major_compact_tree(tree, spare))?;
+    /// if a blob may be corrupt.
+    fn copy_blobs(&self, tree: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
+        if !corruption::is_marked(&tree.tree_config().path)? {
+            blobs::copy_all(tree, || self.major_compact_tree(tree, spare_bytes))?;
             self.drop_dead_blob_files(tree)?;
         }
         Ok(())
