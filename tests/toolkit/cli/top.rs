@@ -25,7 +25,8 @@ async fn top_reports_requests_and_prefixes_but_not_its_own_polling() {
     for program in programs("top") {
         let keyspace = Keyspace::new(&program).await;
         let writing = keep_writing(&keyspace, "/a/\x1b[2J/c/d");
-        let sample = keyspace.json(&["top", "-o", "json"]);
+        // etcd may count the call that finds the members only after the first sample has begun.
+        let sample = keyspace.json(&["top", "--no-discovery", "-o", "json"]);
         let text = keyspace.run(&["top", "--prefix=/a/", "--depth=2"]);
         writing.abort();
         let member = &sample["members"][0];
