@@ -26,6 +26,7 @@ pub mod prompt;
 pub mod raft_cluster;
 pub mod random;
 pub mod recorder;
+pub mod relay;
 pub mod report;
 #[cfg(feature = "backup")]
 pub mod s3;

@@ -1,9 +1,9 @@
 //! What a standby copies, and when it stops copying.
 
-use super::relay::Relay;
 use super::{Node, compact, grant, put, put_of, ttl};
 use crate::support::client::{Client, get};
 use crate::support::keyspace::{everything, history, revision};
+use crate::support::relay::Relay;
 use crate::support::repeat_on;
 use crate::support::server::{Program, Server, free_port, test_store};
 use crate::support::wait::eventually;

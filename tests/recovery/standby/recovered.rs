@@ -1,11 +1,11 @@
 //! A standby that `force-new-cluster` has recovered, or that has started from an old copy, may have
 //! missed its own promotion.
 
-use super::relay::Relay;
 use super::{Node, command, compact, fails, is_fenced, put, report};
 use crate::support;
 use crate::support::client::get;
 use crate::support::keyspace::{everything, revision};
+use crate::support::relay::Relay;
 use crate::support::server::free_port;
 use crate::support::timers::Timers;
 use crate::support::wait::eventually;

@@ -1,6 +1,5 @@
 //! Three etcd members with TLS, a proxy of three kvtool servers, and a switch with a fault.
 
-use super::relay::Relay;
 use super::{command, put, report};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
@@ -9,6 +8,7 @@ use crate::support::env_number;
 use crate::support::keyspace::revision;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::random::Random;
+use crate::support::relay::Relay;
 use crate::support::server::{Etcd, Server, free_port, test_store};
 use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::StatusRequest;
