@@ -91,7 +91,10 @@ pub(crate) enum Cause {
     LargeRevision,
 }
 
-/// Says that the source was seen at `revision` from one time to another.
+/// Says that the source had reached `revision` by the time `from`, and had no later one until `to`.
+///
+/// A read takes effect at some moment between its request and its response. So `from` is when the
+/// first response arrived, and `to` is when the last request was sent, which may be earlier.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) struct Mark {
     pub(super) revision: i64,

@@ -148,6 +148,10 @@ impl Archive {
     }
 
     pub fn spawn(&self, source: &Server, flags: &[&str]) -> Server {
+        self.spawn_at(&source.endpoint(), flags)
+    }
+
+    pub fn spawn_at(&self, endpoint: &str, flags: &[&str]) -> Server {
         let metrics = SocketAddr::from(([127, 0, 0, 1], free_port()));
         let mut command = self.command(&["backup", "run", &self.url]);
         if !flags.iter().any(|flag| flag.starts_with("--interval")) {
@@ -155,7 +159,7 @@ impl Archive {
         }
         command.args([
             "--endpoints",
-            &source.endpoint(),
+            endpoint,
             "--command-timeout=60s",
             "--dial-timeout=60s",
         ]);

@@ -17,6 +17,7 @@ use crate::recovery::snapshots::{WRITES, assert_same, describe_keyspace, fill, t
 use crate::support::client::Client;
 use crate::support::keyspace::{everything, revision};
 use crate::support::random::Random;
+use crate::support::relay::Relay;
 use crate::support::server::{Etcd, Program, Server};
 use archive::Source;
 use kvtool::pb::etcdserverpb::*;
@@ -115,6 +116,32 @@ async fn toolkit_reads_an_archive_at_a_time_or_revision() {
         archive.restore(&["--to-time", &between]).1["bump_revision"],
         1_000_000_001
     );
+}
+
+/// A response that is held up on its way describes an older state than the time of its arrival.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn late_response_does_not_date_a_state_too_late() {
+    let (mut source, archive) = (Source::start(&Program::Kvtool).await, Archive::new());
+    let relay = Relay::to(source.server.port()).await;
+    let mut backup = archive.spawn_at(&relay.endpoint(), &[]);
+    assert!(backup.wait_for_log("backing up"));
+    tokio::time::sleep(Duration::from_millis(500)).await;
+
+    // The backup polls the revision in this time, and the response waits until after the write.
+    relay.response_delay.send_replace(None);
+    tokio::time::sleep(Duration::from_millis(500)).await;
+    source.put("a", "first").await;
+    let written_at = SystemTime::now();
+    tokio::time::sleep(Duration::from_millis(10)).await;
+    let wanted = now();
+    tokio::time::sleep(Duration::from_millis(10)).await;
+    relay.response_delay.send_replace(Some(Duration::ZERO));
+    assert!(backup.terminate().success());
+
+    let (_, report) = archive.restore(&["--to-time", &wanted]);
+    assert_eq!(report["revision"], 1);
+    let current_at = humantime::parse_rfc3339(report["time"].as_str().unwrap()).unwrap();
+    assert!(current_at <= written_at, "{report}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -77,8 +77,9 @@ impl Backup {
                 }
             }
 
+            let requested_at = Time::now();
             if revision().await? == last.revision && written_at.elapsed() < IDLE_INTERVAL {
-                self.status.confirm(Time::now());
+                self.status.confirm(requested_at);
                 alive_at = Instant::now();
             }
             sleep(WAITING_POLL).await;

@@ -1,6 +1,5 @@
 //! What a backup has read but not yet put in a segment.
 
-use crate::copy::backup::Time;
 use crate::copy::backup::segment::{Base, Header, Mark};
 
 /// The backup stops reading at this size, and later catches up from the source's history.
@@ -31,14 +30,15 @@ impl Pending {
         self.records.len() >= BYTES_MAX
     }
 
-    /// Notes that the source was at `revision` at `time`.
-    pub(super) fn mark(&mut self, revision: i64, time: Time) {
+    /// Adds a mark, or extends the last one if that has the same revision.
+    pub(super) fn mark(&mut self, mark: Mark) {
+        let revision = mark.revision;
         // kine can report a revision that has no events. The reader then marks a lower revision,
         // which replaces the marks of the higher ones.
         while self.marks.pop_if(|last| last.revision > revision).is_some() {}
         match self.marks.last_mut() {
-            Some(last) if last.revision == revision => last.to = time,
-            _ => self.marks.push(Mark::at(revision, time)),
+            Some(last) if last.revision == revision => last.to = mark.to,
+            _ => self.marks.push(mark),
         }
 
         if self.marks.len() > MARKS_MAX {

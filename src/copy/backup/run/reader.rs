@@ -16,7 +16,7 @@ use super::{Backup, unversioned};
 use crate::client::{ServerKind, kine};
 use crate::copy::backup::Time;
 use crate::copy::backup::error::{BackupError, Kind, Result};
-use crate::copy::backup::segment::Record;
+use crate::copy::backup::segment::{Mark, Record};
 use crate::copy::upstream::Upstream;
 use crate::copy::upstream::changes::Changes;
 use crate::runtime::timers;
@@ -118,8 +118,9 @@ impl Reader<'_> {
         loop {
             let received = progress.borrow().revision;
             let is_stopping = self.backup.stop.initialized();
+            let requested_at = Time::now();
             let mut revision = source.revision().await?;
-            let time = Time::now();
+            let responded_at = Time::now();
             if revision < received && !source.is_known_as(ServerKind::Kine) {
                 return Err(anyhow!("the revision of the source went back").into());
             }
@@ -158,7 +159,12 @@ impl Reader<'_> {
                 return Err(anyhow!(text).into());
             }
 
-            self.link.send(Update::Mark(revision, time)).await;
+            let mark = Mark {
+                revision,
+                from: responded_at,
+                to: requested_at,
+            };
+            self.link.send(Update::Mark(mark)).await;
             if is_done {
                 return Ok(());
             }

@@ -8,7 +8,7 @@ use super::writer::{Link, Update, Writer};
 use super::*;
 use crate::client::endpoint::ClientArgs;
 use crate::copy::backup::archive::{LOG, path};
-use crate::copy::backup::segment::{Record, sha256};
+use crate::copy::backup::segment::{Mark, Record, sha256};
 use crate::copy::backup::{ArchiveError, RecipientArgs};
 use crate::error::UsageError;
 use crate::pb::mvccpb::KeyValue;
@@ -196,7 +196,8 @@ async fn put(link: &Link, revision: i64, bytes: usize) {
         ..Record::default()
     }))
     .await;
-    link.send(Update::Mark(revision, Time::now())).await;
+    link.send(Update::Mark(Mark::at(revision, Time::now())))
+        .await;
 }
 
 fn last_segment(link: &Link) -> u64 {

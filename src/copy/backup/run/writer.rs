@@ -13,8 +13,8 @@ use super::pending::Pending;
 use super::{Backup, End};
 use crate::copy::backup::archive::{LOG, path};
 use crate::copy::backup::error::Result;
-use crate::copy::backup::segment::{Base, Header, Record};
-use crate::copy::backup::{Archive, ArchiveError, Time};
+use crate::copy::backup::segment::{Base, Header, Mark, Record};
+use crate::copy::backup::{Archive, ArchiveError};
 use crate::error::retry::Backoff;
 use crate::output::progress;
 use object_store::PutPayload;
@@ -29,8 +29,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// What the reader and the upkeep send to the writer for its next segment.
 pub(super) enum Update {
     Record(Record),
-    /// The source was at this revision at this time.
-    Mark(i64, Time),
+    Mark(Mark),
     RaftIndex(u64),
     Base(Base),
 }
@@ -179,12 +178,12 @@ impl<'a> Writer<'a> {
                 record.write_in_parts(&mut self.pending.records);
                 self.publish();
             }
-            Some(Update::Mark(revision, time)) => {
-                self.pending.mark(revision, time);
-                // If the archive already has this revision, it is up to date as of `time`, although
-                // an idle backup may not write its next segment for a minute.
-                if revision == self.progress.borrow().last.revision {
-                    self.backup.status.confirm(time);
+            Some(Update::Mark(mark)) => {
+                self.pending.mark(mark);
+                // If the archive already has this revision, it is up to date, although an idle
+                // backup may not write its next segment for a minute.
+                if mark.revision == self.progress.borrow().last.revision {
+                    self.backup.status.confirm(mark.to);
                 }
             }
             Some(Update::RaftIndex(index)) => next.raft_index = index,
