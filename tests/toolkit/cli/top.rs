@@ -3,6 +3,7 @@
 use super::{Keyspace, command, failed, programs, succeeded};
 use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
+use crate::support::relay::Relay;
 use crate::support::server::{Program, free_port};
 use serde_json::Value;
 use std::time::Duration;
@@ -25,8 +26,7 @@ async fn top_reports_requests_and_prefixes_but_not_its_own_polling() {
     for program in programs("top") {
         let keyspace = Keyspace::new(&program).await;
         let writing = keep_writing(&keyspace, "/a/\x1b[2J/c/d");
-        // etcd may count the call that finds the members only after the first sample has begun.
-        let sample = keyspace.json(&["top", "--no-discovery", "-o", "json"]);
+        let sample = keyspace.json(&["top", "-o", "json"]);
         let text = keyspace.run(&["top", "--prefix=/a/", "--depth=2"]);
         writing.abort();
         let member = &sample["members"][0];
@@ -49,6 +49,21 @@ async fn top_reports_requests_and_prefixes_but_not_its_own_polling() {
             text.contains(r"/a/\u{1b}[2J/c/") && !text.contains('\x1b'),
             "{text}"
         );
+    }
+}
+
+/// Opening the watch takes several calls, which on a slow network outlast the first poll.
+#[tokio::test(flavor = "multi_thread")]
+async fn top_does_not_count_the_calls_that_open_its_watch() {
+    for program in programs("top on a slow network") {
+        let keyspace = Keyspace::new(&program).await;
+        let relay = Relay::to(keyspace.server.port()).await;
+        relay.delay.send_replace(Some(Duration::from_millis(30)));
+        let mut top = command("kvtool", &["top", "--interval=300ms", "--output=json"]);
+        top.args(["--endpoints", &relay.endpoint()]);
+        top.args(["--metrics-urls", &keyspace.server.endpoint()]);
+        let sample: Value = serde_json::from_slice(&top.output().unwrap().stdout).unwrap();
+        assert_eq!(sample["requests"], serde_json::json!([]), "{sample}");
     }
 }
 

@@ -250,7 +250,7 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     });
     if !args.no_watch {
         let range = KeyRange::prefix(args.prefix.as_bytes());
-        crate::runtime::task::spawn(writes.clone().watch(dialer.clone(), client, range));
+        writes.start(dialer.clone(), client, range).await;
     }
 
     let mut sampler = Sampler {

@@ -1,5 +1,6 @@
 //! Counts writes by prefix, from a watch.
 
+use super::member::STEP_TIMEOUT;
 use crate::cli::commands::inspect::prefixes::Naming;
 use crate::client::errors::error_message;
 use crate::client::scan::KeyRange;
@@ -16,6 +17,8 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use tokio::sync::Notify;
+use tokio::time::timeout;
 
 /// The number of prefixes counted in one interval. Further ones are counted under `--prefix`.
 const COUNTED_MAX: usize = 100_000;
@@ -93,11 +96,28 @@ impl Writes {
         (rates.collect(), problem)
     }
 
-    /// Counts the writes to `range` forever, moving to another endpoint after a failure.
-    pub async fn watch(self, dialer: Arc<Dialer>, mut client: Client, range: KeyRange) {
+    /// Starts to count the writes to `range`. It waits for the watch to open, so that the calls
+    /// which open it are over before the first interval.
+    pub async fn start(&self, dialer: Arc<Dialer>, client: Client, range: KeyRange) {
+        let tried = Arc::new(Notify::new());
+        crate::runtime::task::spawn(self.clone().watch(dialer, client, range, tried.clone()));
+        let _ = timeout(STEP_TIMEOUT, tried.notified()).await;
+    }
+
+    /// Counts forever, moving to another endpoint after a failure. Notifies `tried` after each
+    /// attempt to open the watch.
+    async fn watch(
+        self,
+        dialer: Arc<Dialer>,
+        mut client: Client,
+        range: KeyRange,
+        tried: Arc<Notify>,
+    ) {
         let mut backoff = Backoff::endless();
         loop {
-            let Err(error) = self.count_until_failure(&client, &range).await;
+            let opened = RangeWatch::open(&client, range.clone(), 0, false).await;
+            tried.notify_one();
+            let Err(error) = async { self.count_until_failure(opened?).await }.await;
             let problem = format!("cannot watch for writes: {}", error_message(&error));
             self.0.lock().problem = Some(problem);
             backoff.pause().await;
@@ -105,8 +125,7 @@ impl Writes {
         }
     }
 
-    async fn count_until_failure(&self, client: &Client, range: &KeyRange) -> Result<!> {
-        let mut watch = RangeWatch::open(client, range.clone(), 0, false).await?;
+    async fn count_until_failure(&self, mut watch: RangeWatch) -> Result<!> {
         loop {
             let events = match watch.next().await? {
                 Step::Events(events) => events,
