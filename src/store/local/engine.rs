@@ -381,7 +381,7 @@ impl Engine {
 
     /// Rewrites all tables without obsolete data while reads and writes continue. If the new
     /// tables do not fit next to the old ones, they are merged in small steps. Fails if the disk
-    /// has no space even for those.
+    /// has no space even for those, or if earlier corruption keeps much obsolete data in place.
     pub(super) fn reclaim(&self) -> Result<(), StoreError> {
         let refused = |cause: &dyn Display| {
             let message = format!("cannot reclaim disk space ({cause}); no data was changed");
@@ -410,7 +410,16 @@ impl Engine {
             None => refused(&error),
         })?;
         // The engine deletes the old tables only when it rotates a memtable.
-        flush()
+        flush()?;
+
+        let is_bloated = self.tree.is_bloated_by_corruption();
+        if is_bloated.map_err(|error| refused(&error))? {
+            return Err(refused(
+                &"large values are not rewritten since corrupt data was found: replace this \
+                  member, or restore a snapshot of it into a new data directory",
+            ));
+        }
+        Ok(())
     }
 
     /// Returns whether the disk has space for this many more memtables, plus a reserve for

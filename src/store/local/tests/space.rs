@@ -162,6 +162,23 @@ fn defragmentation_fails_if_it_cannot_copy_a_blob() {
     assert!(tree.get(&key(b'a', 10)).unwrap() == Some(noise(10, VALUE_SIZES[1])));
 }
 
+#[test]
+fn defragmentation_after_corruption_fails_only_if_much_dead_data_stays() {
+    let root = tempfile::tempdir().unwrap();
+    let open = || Local::open_replica(root.path(), BlockCache::default()).unwrap();
+    drop(open());
+    fs::write(root.path().join("data/damaged"), "").unwrap();
+    let store = open();
+    let engine = store.shared.engine().unwrap();
+    let count = fill(&engine.tree, 1 << 20, VALUE_SIZES[1]);
+    engine.reclaim().unwrap();
+
+    thin_out(&engine.tree, count, 5);
+    let error = engine.reclaim().unwrap_err().to_string();
+    assert!(error.contains("replace this member"), "{error}");
+    assert_thinned_out(&engine.tree, count, 5, VALUE_SIZES[1]);
+}
+
 /// The disk has space for a copy of the tables, but not for one of the live blobs.
 #[test]
 fn defragmentation_without_space_fails_only_if_much_dead_data_stays() {

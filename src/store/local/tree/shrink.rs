@@ -133,6 +133,19 @@ impl Tree {
         result
     }
 
+    /// Returns whether a tree has too many stale blobs, and may not rewrite its blob files.
+    pub(in super::super) fn is_bloated_by_corruption(&self) -> std::io::Result<bool> {
+        for tree in self.trees().each() {
+            let stale = tree.stale_blob_bytes();
+            if is_excessive(stale, tree.disk_space().saturating_sub(stale))
+                && corruption::is_marked(&tree.tree_config().path)?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Shrinks one tree, in the three steps that the module's comment lists. At most `live_bytes` of
     /// its tables are live.
     fn shrink_tree(&self, tree: &AnyTree, live_bytes: u64, flush: &Flush<'_>) -> fjall::Result<()> {
