@@ -143,8 +143,9 @@ class Cluster:
         self.clients.append(Client(client_port(member)))
 
     async def ready(self) -> None:
+        """Waits until writes succeed. It leaves no key, because `bench` would not compact."""
         for client in self.clients:
-            await until_success(client, "POST", "/v3/kv/put", {"key": "AA=="})
+            await until_success(client, "POST", "/v3/kv/deleterange", {"key": "AA=="})
 
     def endpoints(self) -> str:
         return ",".join(url(client.port) for client in self.clients)
